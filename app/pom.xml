@@ -9,115 +9,34 @@
   </parent>
 
   <artifactId>scrimp-app</artifactId>
+  <packaging>pom</packaging>
   <name>Scrimp LB: app</name>
+
+  <modules>
+    <module>model</module>
+    <module>core</module>
+    <module>routing</module>
+    <!-- The feature modules. None of them may depend on another. -->
+    <module>agent</module>
+    <module>acme</module>
+    <module>access</module>
+    <module>files</module>
+    <module>monitoring</module>
+    <module>fleet</module>
+    <!-- Builds the jar. -->
+    <module>main</module>
+  </modules>
+
+  <properties>
+    <!-- The tests of all modules run in this directory, because they read docs, dist and docker, and start target/scrimp-proxy.jar. -->
+    <scrimp.test.directory>${project.basedir}/..</scrimp.test.directory>
+  </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-proxy-core</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-membership</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.scrimplb</groupId>
       <artifactId>scrimp-seed</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-databind</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.dataformat</groupId>
-      <artifactId>jackson-dataformat-yaml</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dnsjava</groupId>
-      <artifactId>dnsjava</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.semver4j</groupId>
-      <artifactId>semver4j</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.bitbucket.b_c</groupId>
-      <artifactId>jose4j</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>at.favre.lib</groupId>
-      <artifactId>bcrypt</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.shredzone.acme4j</groupId>
-      <artifactId>acme4j-client</artifactId>
-      <exclusions>
-        <!-- 10 MB for requests and certificates that a few lines of DER make; nothing that is called here loads them. -->
-        <exclusion>
-          <groupId>org.bouncycastle</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.micrometer</groupId>
-      <artifactId>micrometer-core</artifactId>
-      <exclusions>
-        <!-- Only for percentiles computed in the process, which nothing here asks for. -->
-        <exclusion>
-          <groupId>org.hdrhistogram</groupId>
-          <artifactId>HdrHistogram</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.latencyutils</groupId>
-          <artifactId>LatencyUtils</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.micrometer</groupId>
-      <artifactId>micrometer-registry-prometheus</artifactId>
-      <exclusions>
-        <!-- The Protobuf exposition, 2 MB with its own copy of Protobuf; every scraper reads the text. -->
-        <exclusion>
-          <groupId>io.prometheus</groupId>
-          <artifactId>prometheus-metrics-exposition-formats</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.prometheus</groupId>
-      <artifactId>prometheus-metrics-exposition-textformats</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.postgresql</groupId>
-      <artifactId>postgresql</artifactId>
-      <exclusions>
-        <!-- Annotations that nothing reads at run time. -->
-        <exclusion>
-          <groupId>org.checkerframework</groupId>
-          <artifactId>checker-qual</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>org.webjars.npm</groupId>
-      <artifactId>preact</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.mvnpm</groupId>
-      <artifactId>htm</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>slf4j-simple</artifactId>
+      <type>test-jar</type>
     </dependency>
     <dependency>
       <groupId>com.google.jimfs</groupId>
@@ -129,257 +48,41 @@
       <artifactId>json-schema-validator</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>org.seleniumhq.selenium</groupId>
-      <artifactId>selenium-chrome-driver</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.deque.html.axe-core</groupId>
-      <artifactId>selenium</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.gaul</groupId>
-      <artifactId>s3proxy</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>jakarta.servlet</groupId>
-      <artifactId>jakarta.servlet-api</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-seed</artifactId>
-      <type>test-jar</type>
-    </dependency>
   </dependencies>
 
   <build>
-    <resources>
-      <resource>
-        <directory>src/main/resources</directory>
-      </resource>
-    </resources>
     <plugins>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <workingDirectory>${scrimp.test.directory}</workingDirectory>
+          <!-- These tests compute more than they wait. -->
+          <forkCount>2</forkCount>
+        </configuration>
+      </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <archive>
             <manifest>
-              <mainClass>io.scrimplb.app.cli.Main</mainClass>
               <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
             </manifest>
           </archive>
         </configuration>
-      </plugin>
-      <plugin>
-        <artifactId>maven-shade-plugin</artifactId>
         <executions>
           <execution>
-            <phase>package</phase>
+            <!-- The modules above use the test helpers of those below. -->
+            <id>shared-tests</id>
             <goals>
-              <goal>shade</goal>
+              <goal>test-jar</goal>
             </goals>
             <configuration>
-              <outputFile>${project.build.directory}/scrimp-proxy.jar</outputFile>
-              <createDependencyReducedPom>false</createDependencyReducedPom>
-              <filters>
-                <filter>
-                  <artifact>*:*</artifact>
-                  <excludes>
-                    <exclude>META-INF/*.SF</exclude>
-                    <exclude>META-INF/*.DSA</exclude>
-                    <exclude>META-INF/*.RSA</exclude>
-                    <exclude>META-INF/MANIFEST.MF</exclude>
-                    <exclude>META-INF/maven/**</exclude>
-                    <exclude>module-info.class</exclude>
-                    <exclude>META-INF/versions/*/module-info.class</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <!-- Its own tests, demos and sample stacks: ours is built in code. -->
-                  <artifact>org.jgroups:jgroups</artifact>
-                  <excludes>
-                    <exclude>org/jgroups/tests/**</exclude>
-                    <exclude>org/jgroups/demos/**</exclude>
-                    <exclude>*.xsd</exclude>
-                    <exclude>schema/**</exclude>
-                    <exclude>*.sh</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <!-- Only its wire format is used. Its services would offer it to the JVM as the resolver of all names. -->
-                  <artifact>dnsjava:dnsjava</artifact>
-                  <excludes>
-                    <exclude>META-INF/services/**</exclude>
-                    <exclude>META-INF/versions/**</exclude>
-                    <exclude>messages.properties</exclude>
-                    <exclude>org/xbill/DNS/config/**</exclude>
-                    <exclude>org/xbill/DNS/dnssec/**</exclude>
-                    <exclude>org/xbill/DNS/hosts/**</exclude>
-                    <exclude>org/xbill/DNS/lookup/**</exclude>
-                    <exclude>org/xbill/DNS/spi/**</exclude>
-                    <exclude>org/xbill/DNS/tools/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <!-- Our messages are English, so the driver's part of them is, too. -->
-                  <artifact>org.postgresql:postgresql</artifact>
-                  <excludes>
-                    <exclude>org/postgresql/translation/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <!-- The same two systems as Netty's native libraries, and the same classes for every version of Java. -->
-                  <artifact>com.github.luben:zstd-jni</artifact>
-                  <includes>
-                    <include>com/github/luben/**</include>
-                    <include>linux/amd64/**</include>
-                    <include>linux/aarch64/**</include>
-                  </includes>
-                </filter>
-                <filter>
-                  <!-- The console needs three scripts. -->
-                  <artifact>org.webjars.npm:preact</artifact>
-                  <includes>
-                    <include>META-INF/resources/webjars/preact/*/dist/preact.umd.js</include>
-                    <include>META-INF/resources/webjars/preact/*/hooks/dist/hooks.umd.js</include>
-                    <include>META-INF/resources/webjars/preact/*/LICENSE</include>
-                  </includes>
-                </filter>
-                <filter>
-                  <artifact>org.mvnpm:htm</artifact>
-                  <includes>
-                    <include>META-INF/resources/_static/htm/*/dist/htm.umd.js</include>
-                  </includes>
-                </filter>
-                <filter>
-                  <!-- HTTP/2 needs its header fields only. -->
-                  <artifact>io.netty:netty-codec-http</artifact>
-                  <excludes>
-                    <exclude>io/netty/handler/codec/spdy/**</exclude>
-                    <exclude>io/netty/handler/codec/rtsp/**</exclude>
-                    <exclude>io/netty/handler/codec/http/cors/**</exclude>
-                    <exclude>io/netty/handler/codec/http/multipart/**</exclude>
-                    <exclude>io/netty/handler/codec/http/websocketx/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <!-- Parts of the request signer that signing with a secret key never loads. -->
-                  <artifact>software.amazon.awssdk:*</artifact>
-                  <excludes>
-                    <exclude>software/amazon/awssdk/http/auth/aws/crt/**</exclude>
-                    <exclude>software/amazon/awssdk/http/auth/aws/eventstream/**</exclude>
-                  </excludes>
-                </filter>
-              </filters>
-              <transformers>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.ApacheLicenseResourceTransformer"/>
-                <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
-                  <manifestEntries>
-                    <Main-Class>io.scrimplb.app.cli.Main</Main-Class>
-                    <Implementation-Title>Scrimp LB</Implementation-Title>
-                    <Implementation-Version>${project.version}</Implementation-Version>
-                    <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
-                    <!-- For Netty's direct memory (see Main), and for MemorySaver. -->
-                    <Add-Opens>java.base/java.nio jdk.management/com.sun.management.internal</Add-Opens>
-                    <Multi-Release>true</Multi-Release>
-                  </manifestEntries>
-                </transformer>
-              </transformers>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- These tests compute more than they wait. -->
-          <forkCount>3</forkCount>
-        </configuration>
-      </plugin>
-      <plugin>
-        <artifactId>maven-failsafe-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>integration-test</goal>
-              <goal>verify</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <!-- The last step of the last module says which tests were skipped, and which were flaky. -->
-            <id>summary</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>java</goal>
-            </goals>
-            <configuration>
-              <skip>${maven.test.skip}</skip>
-              <mainClass>io.scrimplb.testing.Summary</mainClass>
-              <classpathScope>test</classpathScope>
-              <arguments>
-                <argument>${project.basedir}/..</argument>
-              </arguments>
+              <!-- Also with maven.test.skip: the other modules need the file, even if it is empty. -->
+              <skip>false</skip>
             </configuration>
           </execution>
         </executions>
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- What dist/build needs besides the jar. -->
-      <id>dist</id>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>man-page-generator</id>
-                <phase>package</phase>
-                <goals>
-                  <goal>copy</goal>
-                </goals>
-                <configuration>
-                  <artifact>info.picocli:picocli-codegen:${picocli.version}</artifact>
-                  <outputDirectory>${project.build.directory}/manual</outputDirectory>
-                  <stripVersion>true</stripVersion>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.cyclonedx</groupId>
-            <artifactId>cyclonedx-maven-plugin</artifactId>
-            <version>2.9.1</version>
-            <executions>
-              <execution>
-                <phase>package</phase>
-                <goals>
-                  <goal>makeBom</goal>
-                </goals>
-                <configuration>
-                  <projectType>application</projectType>
-                  <outputFormat>json</outputFormat>
-                  <outputName>scrimp-proxy.cdx</outputName>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

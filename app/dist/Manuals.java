@@ -1,4 +1,4 @@
-package io.scrimplb.app.cli;
+package io.scrimplb.app.main.cli;
 
 import java.io.IOException;
 import java.io.PrintWriter;

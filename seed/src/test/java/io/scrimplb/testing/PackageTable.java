@@ -35,6 +35,7 @@ public final class PackageTable {
         ArchConfiguration.get().setResolveMissingDependenciesFromClassPath(false);
         this.classes = new ClassFileImporter()
                 .withImportOption(new ImportOption.DoNotIncludeTests())
+                .withImportOption(location -> !location.contains("-tests.jar"))
                 .importPackages(root);
     }
 

@@ -26,6 +26,7 @@ public final class Summary {
     /** The lines for the reports of all modules; none if no test ran. Reports from before {@code sinceMillis} do not count. */
     static List<String> of(Path project, long sinceMillis) throws Exception {
         List<File> reports = filesIn(project.toFile())
+                .flatMap(module -> Stream.concat(Stream.of(module), filesIn(module)))
                 .flatMap(module -> Stream.of("surefire", "failsafe")
                         .flatMap(plugin -> filesIn(new File(module, "target/" + plugin + "-reports"))))
                 .filter(file -> file.getName().startsWith("TEST-") && file.lastModified() >= sinceMillis)

@@ -1,0 +1,100 @@
+package io.scrimplb.app.access;
+
+import io.scrimplb.app.access.api.ConsoleDomain;
+import io.scrimplb.app.access.api.SessionResources;
+import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.feature.AdminAddress;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.admin.AdminSources;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.store.credentials.AccessControl;
+import io.scrimplb.proxy.spec.ProxySpec;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The login of the console, and its domain. The domain loads no class and has no thread until a spec has its route. Thread-safe. */
+public final class ConsoleFeature implements Feature {
+    private final Supplier<Optional<ConsoleConfig>> config;
+    private final AccessControl access;
+    private final SessionResources sessions;
+    private final AdminAddress admin;
+    private final Supplier<AdminSources> pages;
+    private final Runnable bindAgain;
+    private volatile Optional<String> url = Optional.empty();
+    private @Nullable ConsoleDomain domain;
+    private boolean closed;
+
+    /**
+     * @param pages asked when all features have opened
+     * @param bindAgain has the present spec bound and applied once more
+     */
+    ConsoleFeature(
+            Supplier<LoadBalancerConfig> settings,
+            AccessControl access,
+            AuthFeature auth,
+            AdminAddress admin,
+            Supplier<AdminSources> pages,
+            Runnable bindAgain) {
+        this.config = () -> settings.get().console();
+        this.access = access;
+        this.sessions = new SessionResources(
+                access.sessions(rule -> settings.get().console().flatMap(console -> console.sessionTime(rule))),
+                config,
+                auth::passwords);
+        this.admin = admin;
+        this.pages = pages;
+        this.bindAgain = bindAgain;
+    }
+
+    @Override
+    public void open(FeatureContext context) {
+        context.addResources(sessions.resources(() -> url, admin::address));
+        context.addProblems(() -> config.get().isPresent() && access.keys().isEmpty()
+                ? List.of(
+                        new Problem(
+                                "console",
+                                "nobody can log in, because the cluster has no secret: set the same cluster-secret on all members ('scrimp secret' prints one)"))
+                : List.of());
+        // The registry does not know which login the console uses.
+        context.onReload(() -> url.ifPresent(served -> bindAgain.run()));
+    }
+
+    /** Makes a link that logs an operator in to the console, once. Empty if the admin address is off. Needs a cluster secret. */
+    public Optional<CompletableFuture<String>> operatorLink() {
+        return admin.address().map(sessions::operatorLink);
+    }
+
+    /** Makes the route of the console answer, if the spec has it. */
+    synchronized ProxySpec bind(ProxySpec spec) {
+        Optional<ConsoleConfig> console = config.get();
+        url = console.flatMap(any -> spec.routes().stream()
+                .filter(route -> route.upstream().equals(ConsoleConfig.UPSTREAM))
+                .findFirst()
+                .map(route ->
+                        "https://" + route.host() + (route.listener().equals("443") ? "" : ":" + route.listener())));
+        if (url.isEmpty() || closed) {
+            return spec;
+        }
+        if (domain == null) {
+            domain = new ConsoleDomain(pages.get(), sessions, access);
+        }
+        return domain.bind(spec, console.flatMap(ConsoleConfig::login));
+    }
+
+    /** Clients are still served. */
+    @Override
+    public void release() {}
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (domain != null) {
+            domain.close();
+        }
+    }
+}

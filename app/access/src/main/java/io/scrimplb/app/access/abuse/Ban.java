@@ -1,0 +1,148 @@
+package io.scrimplb.app.access.abuse;
+
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+
+/**
+ * What has been decided about a network: the longest of the bans that were made after its last unban. An unban is a ban that has ended.
+ * Times are those of the {@link io.scrimplb.app.core.peers.HybridClock}.
+ *
+ * @param automatic whether failed logins have caused it. A network can have a ban of each kind
+ * @param stampMillis when the latest ban or unban was decided
+ * @param untilSeconds when it ends; 0 for an unban
+ * @param keepSeconds how long it is remembered. That is at least as long as any ban that it has replaced, so that an old copy of that one
+ *     does not come back
+ * @param liftedMillis when the latest unban was decided; 0 if none is known
+ */
+public record Ban(
+        Network network, boolean automatic, long stampMillis, long untilSeconds, long keepSeconds, long liftedMillis) {
+    /** The end of a ban that lasts until it is lifted. The largest time that fits into 32 bits. */
+    static final long FOR_EVER = 0xffff_ffffL;
+
+    /** Size of the packed form: the two halves of the address; stamp, kind and length; end and keep; the time of the unban. */
+    static final int WORDS = 5;
+
+    /** Size of the packed form without the time of the unban, as in a {@link BanShard} and in older files. */
+    static final int SHORT_WORDS = 4;
+
+    private static final int STAMP_SHIFT = 16;
+    private static final long AUTOMATIC = 0x100;
+
+    public Ban {
+        untilSeconds = Math.min(untilSeconds, FOR_EVER);
+        keepSeconds = Math.min(Math.max(keepSeconds, untilSeconds), FOR_EVER);
+    }
+
+    /** A single ban, or a single unban if {@code untilSeconds} is 0. */
+    Ban(Network network, boolean automatic, long stampMillis, long untilSeconds, long keepSeconds) {
+        this(network, automatic, stampMillis, untilSeconds, keepSeconds, untilSeconds == 0 ? stampMillis : 0);
+    }
+
+    public Instant since() {
+        return Instant.ofEpochSecond(TimeUnit.MILLISECONDS.toSeconds(stampMillis));
+    }
+
+    /** Empty if it lasts until it is lifted. */
+    public Optional<Instant> until() {
+        return untilSeconds == FOR_EVER ? Optional.empty() : Optional.of(Instant.ofEpochSecond(untilSeconds));
+    }
+
+    boolean holdsAt(long nowSeconds) {
+        return untilSeconds > nowSeconds;
+    }
+
+    /** Combines two entries for the same network, in either order. Only an unban shortens a ban. */
+    Ban merge(Ban other) {
+        long lifted = Math.max(liftedMillis, other.liftedMillis);
+        return new Ban(
+                network,
+                automatic,
+                Math.max(stampMillis, other.stampMillis),
+                Math.max(endAfterUnban(lifted), other.endAfterUnban(lifted)),
+                Math.max(keepSeconds, other.keepSeconds),
+                lifted);
+    }
+
+    private long endAfterUnban(long unbanMillis) {
+        return unbanMillis > 0 && unbanMillis >= stampMillis ? 0 : untilSeconds;
+    }
+
+    void pack(long[] words, int index) {
+        int at = index * WORDS;
+        words[at] = network.high();
+        words[at + 1] = network.low();
+        words[at + 2] = stampMillis << STAMP_SHIFT | (automatic ? AUTOMATIC : 0) | network.length();
+        words[at + 3] = untilSeconds << Integer.SIZE | keepSeconds;
+        // An entry that is itself an unban needs no separate time: unpack() uses its stamp.
+        words[at + 4] = untilSeconds == 0 ? 0 : liftedMillis;
+    }
+
+    static Ban unpack(long[] words, int index) {
+        int at = index * WORDS;
+        long stamp = words[at + 2] >>> STAMP_SHIFT;
+        return new Ban(
+                new Network(words[at], words[at + 1], length(words, at)),
+                (words[at + 2] & AUTOMATIC) != 0,
+                stamp,
+                until(words, at),
+                keep(words, at),
+                until(words, at) == 0 ? stamp : lifted(words, at));
+    }
+
+    // These read one field of the packed entry that begins at the index 'at'.
+
+    static int length(long[] words, int at) {
+        return (int) words[at + 2] & 0xff;
+    }
+
+    static long until(long[] words, int at) {
+        return words[at + 3] >>> Integer.SIZE;
+    }
+
+    static long keep(long[] words, int at) {
+        return words[at + 3] & FOR_EVER;
+    }
+
+    static long lifted(long[] words, int at) {
+        return words[at + 4];
+    }
+
+    static long[] pack(List<Ban> bans) {
+        long[] words = new long[bans.size() * WORDS];
+        for (int i = 0; i < bans.size(); i++) {
+            bans.get(i).pack(words, i);
+        }
+        return words;
+    }
+
+    /** For messages and files: base64, 54 characters for each ban. */
+    static String encode(long[] words) {
+        ByteBuffer bytes = ByteBuffer.allocate(words.length * Long.BYTES);
+        bytes.asLongBuffer().put(words);
+        return Base64.getEncoder().encodeToString(bytes.array());
+    }
+
+    /** @throws IllegalArgumentException if the text is not valid */
+    static List<Ban> decode(String text) {
+        return decode(text, WORDS);
+    }
+
+    /** @param size {@link #WORDS} or {@link #SHORT_WORDS} */
+    static List<Ban> decode(String text, int size) {
+        byte[] bytes = Base64.getDecoder().decode(text);
+        if (bytes.length % (size * Long.BYTES) != 0) {
+            throw new IllegalArgumentException("a ban is incomplete");
+        }
+        long[] words = new long[bytes.length / Long.BYTES];
+        ByteBuffer.wrap(bytes).asLongBuffer().get(words);
+        return IntStream.range(0, words.length / size)
+                .mapToObj(i -> unpack(Arrays.copyOf(Arrays.copyOfRange(words, i * size, (i + 1) * size), WORDS), 0))
+                .toList();
+    }
+}

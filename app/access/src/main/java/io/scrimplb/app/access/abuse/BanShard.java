@@ -1,0 +1,180 @@
+package io.scrimplb.app.access.abuse;
+
+import io.scrimplb.proxy.balance.SplitMix;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+
+/** A part of the bans, sorted by network, packed into one array. Immutable. */
+final class BanShard {
+    /** Bans in a shard, with those that have ended. They take 320 kB, or up to 440 kB after unbans, and 540 kB in a file. */
+    static final int MAX_ENTRIES = 10_000;
+
+    static final BanShard EMPTY = new BanShard(new long[0]);
+
+    /** {@link Ban#SHORT_WORDS} for each entry. */
+    private final long[] words;
+
+    /** The indexes of the few bans that were made after an unban, in order, and the time of that unban for each of them. */
+    private final int[] afterUnban;
+
+    private final long[] liftedMillis;
+    private final long digest;
+
+    /** The prefix lengths of its networks. Those of IPv4 have {@link Network#BITS} added. */
+    private final BitSet lengths = new BitSet();
+
+    /** @param packed as from {@link Ban#pack} */
+    private BanShard(long[] packed) {
+        int size = packed.length / Ban.WORDS;
+        this.words = new long[size * Ban.SHORT_WORDS];
+        for (int i = 0; i < size; i++) {
+            System.arraycopy(packed, i * Ban.WORDS, words, i * Ban.SHORT_WORDS, Ban.SHORT_WORDS);
+            boolean ipv4 = Network.isIpv4(packed[i * Ban.WORDS], packed[i * Ban.WORDS + 1]);
+            lengths.set(Ban.length(words, i * Ban.SHORT_WORDS) + (ipv4 ? Network.BITS : 0));
+        }
+        this.afterUnban = IntStream.range(0, size)
+                .filter(i -> Ban.lifted(packed, i * Ban.WORDS) != 0)
+                .toArray();
+        this.liftedMillis = Arrays.stream(afterUnban)
+                .mapToLong(i -> Ban.lifted(packed, i * Ban.WORDS))
+                .toArray();
+        this.digest = digest(0, size);
+    }
+
+    int size() {
+        return words.length / Ban.SHORT_WORDS;
+    }
+
+    long heapBytes() {
+        return (long) words.length * Long.BYTES + (long) afterUnban.length * (Integer.BYTES + Long.BYTES);
+    }
+
+    /** As {@link Ban#pack}, for the entries from one index to another, which is excluded. */
+    private long[] packed(int from, int to) {
+        long[] packed = new long[Math.max(0, to - from) * Ban.WORDS];
+        for (int i = from; i < to; i++) {
+            int at = (i - from) * Ban.WORDS;
+            System.arraycopy(words, i * Ban.SHORT_WORDS, packed, at, Ban.SHORT_WORDS);
+            int found = Arrays.binarySearch(afterUnban, i);
+            packed[at + Ban.SHORT_WORDS] = found < 0 ? 0 : liftedMillis[found];
+        }
+        return packed;
+    }
+
+    /** Equal for equal shards; 0 for an empty one. */
+    long digest() {
+        return digest;
+    }
+
+    /** The same for so many entries from an index on, or for those that there are. */
+    long digest(int first, int count) {
+        long sum = 0;
+        for (long word : packed(first, Math.min(size(), first + count))) {
+            sum = SplitMix.mix(sum + word);
+        }
+        return sum;
+    }
+
+    void addLengthsTo(BitSet all) {
+        all.or(lengths);
+    }
+
+    Ban get(int index) {
+        return Ban.unpack(packed(index, index + 1), 0);
+    }
+
+    boolean holds(int index, long nowSeconds) {
+        return Ban.until(words, index * Ban.SHORT_WORDS) > nowSeconds;
+    }
+
+    /** As {@link Arrays#binarySearch}. Allocates nothing. */
+    int search(long high, long low, int length) {
+        int from = 0;
+        int to = size() - 1;
+        while (from <= to) {
+            int middle = (from + to) >>> 1;
+            int at = middle * Ban.SHORT_WORDS;
+            int order = Network.compare(words[at], words[at + 1], Ban.length(words, at), high, low, length);
+            if (order == 0) {
+                return middle;
+            } else if (order < 0) {
+                from = middle + 1;
+            } else {
+                to = middle - 1;
+            }
+        }
+        return -from - 1;
+    }
+
+    int search(Network network) {
+        return search(network.high(), network.low(), network.length());
+    }
+
+    /** The index of the first entry after a network; 0 for none. */
+    int indexAfter(Optional<Network> network) {
+        return network.map(one -> Math.abs(search(one) + 1)).orElse(0);
+    }
+
+    /**
+     * This shard with more decisions; the same object if they change nothing. If there is no room, the oldest ones that have ended go first.
+     *
+     * @param forgetSeconds those that need not be kept beyond this time are left out
+     */
+    BanShard merge(List<Ban> changes, long nowSeconds, long forgetSeconds) {
+        Map<Network, Ban> sorted = new TreeMap<>();
+        changes.forEach(ban -> sorted.merge(ban.network(), ban, Ban::merge));
+        long[] before = packed(0, size());
+        long[] merged = new long[before.length + sorted.size() * Ban.WORDS];
+        int size = 0;
+        int next = 0;
+        for (Ban ban : sorted.values()) {
+            int found = search(ban.network());
+            int place = found < 0 ? -found - 1 : found;
+            size = copy(before, next, place, merged, size, forgetSeconds);
+            next = found < 0 ? place : place + 1;
+            Ban decided = found < 0 ? ban : ban.merge(get(found));
+            if (decided.keepSeconds() > forgetSeconds) {
+                decided.pack(merged, size++);
+            }
+        }
+        size = copy(before, next, size(), merged, size, forgetSeconds);
+        if (size > MAX_ENTRIES) {
+            merged = trim(merged, size, nowSeconds);
+        } else if (size * Ban.WORDS < merged.length) {
+            merged = Arrays.copyOf(merged, size * Ban.WORDS);
+        }
+        return Arrays.equals(merged, before) ? this : new BanShard(merged);
+    }
+
+    /** Appends entries, and returns the new size of the target. */
+    private static int copy(long[] source, int from, int to, long[] target, int targetSize, long forgetSeconds) {
+        int size = targetSize;
+        for (int i = from; i < to; i++) {
+            if (Ban.keep(source, i * Ban.WORDS) > forgetSeconds) {
+                System.arraycopy(source, i * Ban.WORDS, target, size++ * Ban.WORDS, Ban.WORDS);
+            }
+        }
+        return size;
+    }
+
+    private static long[] trim(long[] all, int size, long nowSeconds) {
+        return Ban.pack(IntStream.range(0, size)
+                .mapToObj(i -> Ban.unpack(all, i))
+                .sorted(Comparator.comparing((Ban ban) -> ban.holdsAt(nowSeconds))
+                        .thenComparingLong(Ban::stampMillis))
+                .skip(size - MAX_ENTRIES)
+                .sorted(Comparator.comparing(Ban::network))
+                .toList());
+    }
+
+    /** See {@link Ban#encode}. */
+    String encode() {
+        return Ban.encode(packed(0, size()));
+    }
+}

@@ -1,0 +1,168 @@
+package io.scrimplb.app.access.abuse;
+
+import io.scrimplb.proxy.balance.SplitMix;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * All bans, with those that have ended and are still remembered. Immutable. A change copies, saves and compares only the shards that it
+ * touches. The operator's bans are spread over the shards by a hash. Automatic ones have the last shard, so they push out no others.
+ */
+final class BanTable {
+    static final int OPERATOR_SHARDS = 16;
+    static final int SHARDS = OPERATOR_SHARDS + 1;
+    static final BanTable EMPTY =
+            new BanTable(Stream.generate(() -> BanShard.EMPTY).limit(SHARDS).toArray(BanShard[]::new));
+
+    private static final int AUTOMATIC = OPERATOR_SHARDS;
+
+    /** Entries are forgotten in steps of this length, so that load balancers mostly have the same ones. */
+    static final long FORGET_STEP_SECONDS = 600;
+
+    private final BanShard[] shards;
+    private final int[] ipv4Lengths;
+    private final int[] ipv6Lengths;
+
+    private BanTable(BanShard[] shards) {
+        this.shards = shards;
+        BitSet lengths = new BitSet();
+        for (BanShard shard : shards) {
+            shard.addLengthsTo(lengths);
+        }
+        this.ipv4Lengths = lengths.stream()
+                .filter(bit -> bit > Network.BITS)
+                .map(bit -> bit - Network.BITS)
+                .toArray();
+        this.ipv6Lengths = lengths.stream().filter(bit -> bit <= Network.BITS).toArray();
+    }
+
+    static int shardOf(long high, long low) {
+        return (int) SplitMix.mix(SplitMix.mix(high) + low) & OPERATOR_SHARDS - 1;
+    }
+
+    private static int shardOf(Network network, boolean automatic) {
+        return automatic ? AUTOMATIC : shardOf(network.high(), network.low());
+    }
+
+    BanShard shard(int index) {
+        return shards[index];
+    }
+
+    /** Number of entries, with those that have ended. */
+    int size() {
+        return Arrays.stream(shards).mapToInt(BanShard::size).sum();
+    }
+
+    long heapBytes() {
+        return Arrays.stream(shards).mapToLong(BanShard::heapBytes).sum();
+    }
+
+    /** Whether an address is banned. Two binary searches for each prefix length in use. Only the JDK's copy of an IPv6 address is allocated. */
+    boolean bans(InetAddress address, long nowSeconds) {
+        if (address instanceof Inet4Address ipv4) {
+            return bans(0, Network.low(ipv4), nowSeconds);
+        }
+        byte[] bytes = address.getAddress();
+        long high = 0;
+        long low = 0;
+        for (int i = 0; i < Long.BYTES; i++) {
+            high = high << Byte.SIZE | bytes[i] & 0xff;
+            low = low << Byte.SIZE | bytes[Long.BYTES + i] & 0xff;
+        }
+        return bans(high, low, nowSeconds);
+    }
+
+    private boolean bans(long high, long low, long nowSeconds) {
+        for (int length : Network.isIpv4(high, low) ? ipv4Lengths : ipv6Lengths) {
+            long first = high & Network.highMask(length);
+            long second = low & Network.lowMask(length);
+            if (holds(shards[shardOf(first, second)], first, second, length, nowSeconds)
+                    || holds(shards[AUTOMATIC], first, second, length, nowSeconds)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean holds(BanShard shard, long high, long low, int length, long nowSeconds) {
+        int found = shard.search(high, low, length);
+        return found >= 0 && shard.holds(found, nowSeconds);
+    }
+
+    /** The entry of exactly this network, which may have ended. */
+    Optional<Ban> find(Network network, boolean automatic) {
+        BanShard shard = shards[shardOf(network, automatic)];
+        int found = shard.search(network);
+        return found < 0 ? Optional.empty() : Optional.of(shard.get(found));
+    }
+
+    /** The bans in force that contain all of a network, the widest first. */
+    List<Ban> covering(Network network, long nowSeconds) {
+        return Arrays.stream(Network.isIpv4(network.high(), network.low()) ? ipv4Lengths : ipv6Lengths)
+                .filter(length -> length <= network.length())
+                .mapToObj(length -> new Network(network.high(), network.low(), length))
+                .flatMap(wider -> Stream.concat(find(wider, false).stream(), find(wider, true).stream()))
+                .filter(ban -> ban.holdsAt(nowSeconds))
+                .toList();
+    }
+
+    /** Number of bans in force of one kind. */
+    int count(boolean automatic, long nowSeconds) {
+        int count = 0;
+        for (int index = automatic ? AUTOMATIC : 0; index < (automatic ? SHARDS : OPERATOR_SHARDS); index++) {
+            for (int i = 0; i < shards[index].size(); i++) {
+                count += shards[index].holds(i, nowSeconds) ? 1 : 0;
+            }
+        }
+        return count;
+    }
+
+    /** The bans in force of the next networks, sorted. A network may have two. */
+    List<Ban> page(Optional<Network> after, int networks, long nowSeconds) {
+        TreeMap<Network, List<Ban>> page = new TreeMap<>();
+        for (BanShard shard : shards) {
+            for (int i = shard.indexAfter(after); networks > 0 && i < shard.size(); i++) {
+                if (shard.holds(i, nowSeconds)) {
+                    Ban ban = shard.get(i);
+                    if (page.size() == networks && ban.network().compareTo(page.lastKey()) > 0) {
+                        break;
+                    }
+                    page.computeIfAbsent(ban.network(), first -> new ArrayList<>(1))
+                            .add(ban);
+                    if (page.size() > networks) {
+                        page.pollLastEntry();
+                    }
+                }
+            }
+        }
+        return page.values().stream().flatMap(List::stream).toList();
+    }
+
+    /** This table with more decisions. Shards that they do not change stay the same objects. */
+    BanTable merge(List<Ban> changes, long nowSeconds) {
+        BanShard[] next = shards.clone();
+        changes.stream()
+                .collect(Collectors.groupingBy(ban -> shardOf(ban.network(), ban.automatic())))
+                .forEach((index, part) -> next[index] = merge(shards[index], part, nowSeconds));
+        return new BanTable(next);
+    }
+
+    /** This table without the entries that need not be remembered any more. */
+    BanTable pruned(long nowSeconds) {
+        return new BanTable(Arrays.stream(shards)
+                .map(shard -> merge(shard, List.of(), nowSeconds))
+                .toArray(BanShard[]::new));
+    }
+
+    private static BanShard merge(BanShard shard, List<Ban> changes, long nowSeconds) {
+        return shard.merge(changes, nowSeconds, nowSeconds - nowSeconds % FORGET_STEP_SECONDS);
+    }
+}

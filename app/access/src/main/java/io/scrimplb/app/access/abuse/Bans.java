@@ -1,0 +1,269 @@
+package io.scrimplb.app.access.abuse;
+
+import io.scrimplb.app.core.metrics.Metrics.Descriptor;
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Replication;
+import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.membership.AddressRange;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The banned clients of all load balancers. A ban closes only the ports for clients, never the cluster port or the admin address. Thread-safe. */
+public final class Bans implements Feature {
+    public static final Descriptor BANS = new Descriptor("scrimp_bans", "Addresses and networks that are banned.");
+
+    /** Bans of operators that can be in force. The shards then have room for 40,000 that have ended. */
+    public static final int MAX_BANS = 120_000;
+
+    /** An unban also outranks bans that this load balancer has not heard of. The others forget one that is away for so long. */
+    private static final Duration UNBAN_MEMORY = Duration.ofDays(7);
+
+    private static final int MAX_WARNINGS = 5;
+    private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
+    private static final Logger log = LoggerFactory.getLogger(Bans.class);
+
+    /** Where the bans take effect; see {@link io.scrimplb.proxy.ProxyEngine#ban}. */
+    @FunctionalInterface
+    public interface Enforcer {
+        void ban(@Nullable Predicate<InetAddress> banned, long heapBytes);
+    }
+
+    /** @param warnings where the change does not do what the operator may expect */
+    public record Changed(Replication replication, List<String> warnings) {}
+
+    /** Nothing has changed; the message says why. */
+    public static final class RefusedException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        RefusedException(String message) {
+            super(message, null, false, false);
+        }
+    }
+
+    private final Enforcer proxy;
+    private final Supplier<LoadBalancerConfig> config;
+    private final Peers peers;
+    private final Worker worker;
+    private final LongSupplier nanoTime;
+    private final BanStore store;
+
+    /** They check each other's ports and certificates as clients. Without loopback, which says nothing about who connects. */
+    private volatile Set<InetAddress> loadBalancers = Set.of();
+
+    /** Made at the first failed login that counts. */
+    private final AtomicReference<@Nullable AutomaticBans> automatic = new AtomicReference<>();
+
+    /**
+     * @param config the present configuration; must not block
+     * @param nanoTime as {@link System#nanoTime}
+     */
+    public Bans(
+            Enforcer proxy,
+            Supplier<LoadBalancerConfig> config,
+            Peers peers,
+            Roster roster,
+            SavedStates files,
+            Worker worker,
+            LongSupplier nanoTime) {
+        this.proxy = proxy;
+        this.config = config;
+        this.peers = peers;
+        this.worker = worker;
+        this.nanoTime = nanoTime;
+        this.store = new BanStore(peers, roster, files, worker, nanoTime, this::enforce);
+    }
+
+    @Override
+    public void open(FeatureContext context) {
+        peers.watch(
+                Runnable::run,
+                view -> loadBalancers = view.all().stream()
+                        .map(member -> member.address().getAddress())
+                        .filter(address -> !address.isLoopbackAddress())
+                        .collect(Collectors.toUnmodifiableSet()));
+        store.open(context);
+        context.metrics().gauge(BANS, () -> count(false), "source", "operator");
+        context.metrics().gauge(BANS, () -> count(true), "source", "automatic");
+    }
+
+    private void enforce() {
+        long bytes = store.table().heapBytes();
+        proxy.ban(bytes == 0 ? null : this::isBanned, bytes);
+    }
+
+    private boolean isBanned(InetAddress client) {
+        return store.table().bans(client, store.nowSeconds()) && !loadBalancers.contains(client);
+    }
+
+    /**
+     * Counts a failed login for {@code auto-ban}. Any thread, also an event loop; never blocks.
+     *
+     * <p>A ban closes all applications. So do not call this for a login that a tenant has set, who could get anybody banned.
+     *
+     * @param client as the request's filters see it
+     */
+    public void failedLogin(InetAddress client) {
+        LoadBalancerConfig settings = config.get();
+        AutoBanConfig rule = settings.section(AutoBanConfig.class).orElse(null);
+        // 0.0.0.0 stands for all clients whose proxy has not named them properly.
+        if (rule == null
+                || client.isAnyLocalAddress()
+                || loadBalancers.contains(client)
+                || Stream.concat(rule.except().stream(), settings.trustedProxies().stream())
+                        .anyMatch(range -> range.contains(client))) {
+            return;
+        }
+        Objects.requireNonNull(automatic.updateAndGet(
+                        known -> known == null ? new AutomaticBans(store, worker, nanoTime) : known))
+                .failed(client, rule);
+    }
+
+    /**
+     * Bans networks. An earlier ban of the same network stays in force if it lasts longer.
+     *
+     * @param length empty until they are lifted
+     * @param who for the log
+     * @return completed when the load balancers have said whether they have stored it. Fails with {@link RefusedException}
+     */
+    public CompletableFuture<Changed> ban(List<Network> networks, Optional<Duration> length, String who) {
+        return change(() -> {
+            long now = store.tick();
+            long added = networks.stream()
+                    .distinct()
+                    .filter(one -> store.table()
+                            .find(one, false)
+                            .filter(ban -> ban.holdsAt(now))
+                            .isEmpty())
+                    .count();
+            if (added > 0 && count(false) + added > MAX_BANS) {
+                throw new RefusedException("there would be more than " + MAX_BANS
+                        + " bans; lift some, or ban networks in place of single addresses");
+            }
+            List<String> warnings = warnings(networks.stream()
+                    .flatMap(one -> warning(one).or(() -> longerBan(one, length, now)).stream()));
+            if (networks.size() == 1 && isExempt(networks.get(0).range())) {
+                throw new RefusedException(warnings.get(0));
+            }
+            log.info(
+                    "{} banned {}{}",
+                    who,
+                    text(networks),
+                    length.map(time -> " for " + time.toSeconds() + " s").orElse(""));
+            return store.write(networks.stream()
+                            .map(one -> store.decide(one, false, length, Duration.ZERO))
+                            .toList())
+                    .thenApply(stored -> new Changed(stored, warnings));
+        });
+    }
+
+    private Optional<String> longerBan(Network network, Optional<Duration> length, long nowSeconds) {
+        return length.flatMap(time -> store.table()
+                        .find(network, false)
+                        .filter(ban -> ban.holdsAt(nowSeconds + time.toSeconds() + 1)))
+                .map(ban -> network + " already has a longer ban, which stays in force; to shorten it, unban it first");
+    }
+
+    /** Whether a ban of this range would keep nobody out. */
+    private boolean isExempt(AddressRange range) {
+        return Stream.concat(
+                        config.get().trustedProxies().stream(),
+                        loadBalancers.stream()
+                                .map(one -> Network.of(one, Network.BITS).range()))
+                .anyMatch(exempt -> exempt.prefixLength() <= range.prefixLength() && exempt.contains(range.network()));
+    }
+
+    private Optional<String> warning(Network network) {
+        AddressRange range = network.range();
+        InetAddress first = range.network();
+        if (config.get().trustedProxies().stream()
+                .anyMatch(proxies -> proxies.contains(first) || range.contains(proxies.network()))) {
+            return Optional.of(network
+                    + " has addresses of trusted-proxies, which are never banned; ban the clients that they name");
+        }
+        if (loadBalancers.stream().anyMatch(range::contains)) {
+            return Optional.of(network + " has the address of a load balancer, which is never banned");
+        }
+        return first.isLoopbackAddress() || first.isSiteLocalAddress() || first.getAddress()[0] == (byte) 0xfd
+                ? Optional.of(network
+                        + " is private; if a proxy or NAT in front has such an address, all its clients are locked out")
+                : Optional.empty();
+    }
+
+    /** Lifts the bans of exactly these networks, and the automatic bans of these addresses. Parameters and result as for {@link #ban}. */
+    public CompletableFuture<Changed> unban(List<Network> networks, String who) {
+        return change(() -> {
+            long now = store.tick();
+            BanTable before = store.table();
+            List<Ban> lifted = new ArrayList<>();
+            for (Network network : networks) {
+                lifted.add(store.decide(network, false, Optional.of(Duration.ZERO), UNBAN_MEMORY));
+                if (before.find(network.ofClient(), true).isPresent()) {
+                    lifted.add(store.decide(network.ofClient(), true, Optional.of(Duration.ZERO), Duration.ZERO));
+                }
+            }
+            log.info("{} lifted the ban of {}", who, text(networks));
+            CompletableFuture<Replication> written = store.write(lifted);
+            List<String> warnings = warnings(networks.stream()
+                    .flatMap(one -> before.covering(one, now).isEmpty()
+                            ? Stream.of(one + " had no ban of its own")
+                            : covering(one).stream()
+                                    .limit(1)
+                                    .map(ban -> one + " stays banned as a part of " + ban.network())));
+            return written.thenApply(stored -> new Changed(stored, warnings));
+        });
+    }
+
+    private CompletableFuture<Changed> change(Callable<CompletableFuture<Changed>> task) {
+        return worker.submit(task).thenCompose(result -> result);
+    }
+
+    private static List<String> warnings(Stream<String> all) {
+        return all.limit(MAX_WARNINGS).toList();
+    }
+
+    private static String text(List<Network> networks) {
+        return networks.get(0) + (networks.size() == 1 ? "" : " and " + (networks.size() - 1) + " more");
+    }
+
+    /** Number of bans in force that failed logins have caused, or else operators. */
+    public int count(boolean automatically) {
+        return store.table().count(automatically, store.nowSeconds());
+    }
+
+    /** The bans in force of the next networks, sorted. A network may have two. */
+    public List<Ban> page(Optional<Network> after, int networks) {
+        return store.table().page(after, networks, store.nowSeconds());
+    }
+
+    /** The bans in force that contain all of a network, the widest first. */
+    public List<Ban> covering(Network network) {
+        return store.table().covering(network, store.nowSeconds());
+    }
+
+    @Override
+    public void close() {
+        worker.close(CLOSE_LIMIT);
+        store.close();
+    }
+}

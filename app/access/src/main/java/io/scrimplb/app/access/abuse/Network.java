@@ -1,0 +1,132 @@
+package io.scrimplb.app.access.abuse;
+
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.membership.AddressRange;
+import io.scrimplb.seed.io.IpLiteral;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * An address or a network that can be banned, as 128 bits. IPv4 has its IPv4-mapped form (RFC 4291, 2.5.5.2).
+ *
+ * @param high the first 64 bits; those after the prefix are cleared, as in {@code low}
+ * @param length of the prefix; 96 more than usual for IPv4
+ */
+public record Network(long high, long low, int length) implements Comparable<Network> {
+    /** A long list is cheapest in this order, because each part of it then changes few files. */
+    public static final Comparator<Network> BY_SHARD =
+            Comparator.comparingInt(one -> BanTable.shardOf(one.high, one.low));
+
+    static final int BITS = 128;
+
+    /** Bits before an IPv4 address. */
+    static final int MAPPED_BITS = 96;
+
+    private static final long MAPPED = 0xffffL << 32;
+
+    /** The first half of 64:ff9b::/96, behind which a translator puts all IPv4 clients (RFC 6052). */
+    private static final long NAT64 = 0x0064_ff9bL << 32;
+
+    /** Wider networks are mistakes that lock out much of the Internet. */
+    private static final int WIDEST_IPV4 = 8;
+
+    private static final int WIDEST_IPV6 = 16;
+
+    /** Two groups of zeros or more, unless a longer run follows. */
+    private static final Pattern ZEROS = Pattern.compile("(?:^|:)(0(?::0)+)(?::|(?=/)|$)(?!.*\\b\\1:0\\b)");
+
+    public Network {
+        high &= highMask(length);
+        low &= lowMask(length);
+        if (length > BITS || length < (isIpv4(high, low) ? MAPPED_BITS + WIDEST_IPV4 : WIDEST_IPV6)) {
+            throw new IllegalArgumentException("would lock out much of the Internet; ban at most a /" + WIDEST_IPV4
+                    + " of IPv4 or a /" + WIDEST_IPV6 + " of IPv6, or let some networks in with the filter allow");
+        }
+    }
+
+    /**
+     * Parses {@code 203.0.113.7}, {@code 203.0.113.0/24} or {@code 2001:db8::/32}.
+     *
+     * @throws IllegalArgumentException if it cannot be banned; the message says why
+     */
+    public static Network parse(String text) {
+        String[] parts = text.split("/", 2);
+        Optional<InetAddress> address = text.contains("%") ? Optional.empty() : IpLiteral.parse(parts[0]);
+        int before = text.contains(":") ? 0 : MAPPED_BITS;
+        int length =
+                parts.length == 1 ? BITS : parts[1].matches("[0-9]{1,3}") ? before + Integer.parseInt(parts[1]) : -1;
+        if (address.isEmpty() || length < 0 || length > BITS) {
+            throw new IllegalArgumentException(
+                    QuotedText.quote(text) + " is no address or network such as 203.0.113.7 or 2001:db8::/48");
+        }
+        try {
+            // A shorter prefix would turn an IPv4-mapped address into an IPv6 network.
+            return of(address.get(), address.get() instanceof Inet4Address ? Math.max(MAPPED_BITS, length) : length);
+        } catch (IllegalArgumentException wide) {
+            throw new IllegalArgumentException(text + " " + wide.getMessage(), wide);
+        }
+    }
+
+    static Network of(InetAddress address, int length) {
+        if (address instanceof Inet4Address ipv4) {
+            return new Network(0, low(ipv4), length);
+        }
+        ByteBuffer bytes = ByteBuffer.wrap(address.getAddress());
+        return new Network(bytes.getLong(), bytes.getLong(), length);
+    }
+
+    /** The hash code is the address. Unlike its bytes, it needs no copy. */
+    static long low(Inet4Address address) {
+        return MAPPED | Integer.toUnsignedLong(address.hashCode());
+    }
+
+    static long highMask(int length) {
+        return length <= 0 ? 0 : -1L << Long.SIZE - Math.min(length, Long.SIZE);
+    }
+
+    static long lowMask(int length) {
+        return highMask(length - Long.SIZE);
+    }
+
+    static boolean isIpv4(long high, long low) {
+        return high == 0 && (low & lowMask(MAPPED_BITS)) == MAPPED;
+    }
+
+    /** What one client has: an IPv4 address, or an IPv6 network of 64 bits (RFC 6177). A wider network stays as it is. */
+    Network ofClient() {
+        return high == 0 || high == NAT64 ? this : new Network(high, low, Math.min(length, Long.SIZE));
+    }
+
+    /** The same as a range, in which IPv4 has its usual form. */
+    AddressRange range() {
+        byte[] bytes =
+                ByteBuffer.allocate(2 * Long.BYTES).putLong(high).putLong(low).array();
+        try {
+            return new AddressRange(InetAddress.getByAddress(bytes), length - (isIpv4(high, low) ? MAPPED_BITS : 0));
+        } catch (UnknownHostException impossible) {
+            throw new IllegalStateException("16 bytes are an address", impossible);
+        }
+    }
+
+    @Override
+    public int compareTo(Network other) {
+        return compare(high, low, length, other.high, other.low, other.length);
+    }
+
+    static int compare(long high, long low, int length, long otherHigh, long otherLow, int otherLength) {
+        int order = high != otherHigh ? Long.compareUnsigned(high, otherHigh) : Long.compareUnsigned(low, otherLow);
+        return order != 0 ? order : Integer.compare(length, otherLength);
+    }
+
+    /** As people write it. The first longest run of zeros in an IPv6 address is left out (RFC 5952). */
+    @Override
+    public String toString() {
+        String text = range().toString();
+        return isIpv4(high, low) ? text : ZEROS.matcher(text).replaceFirst("::");
+    }
+}

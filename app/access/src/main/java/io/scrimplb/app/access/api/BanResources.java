@@ -1,0 +1,145 @@
+package io.scrimplb.app.access.api;
+
+import io.scrimplb.app.core.api.ReplicatedReply;
+import io.scrimplb.app.core.api.RevisionJson;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.config.TokenFlags;
+import io.scrimplb.app.access.abuse.Ban;
+import io.scrimplb.app.access.abuse.Bans;
+import io.scrimplb.app.access.abuse.Network;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Lists bans, and lets operators ban and unban. Thread-safe. */
+public final class BanResources {
+    /** Addresses in one request. With its field names, the body then has fewer than the 4,096 tokens that are read. */
+    public static final int MAX_ADDRESSES = 4_000;
+
+    /** Networks in one answer. */
+    private static final int MAX_PAGE = 1_000;
+
+    private static final int WAIT_SECONDS = 15;
+
+    private final Bans bans;
+    private final JsonTrees json = new JsonTrees();
+
+    private BanResources(Bans bans) {
+        this.bans = bans;
+    }
+
+    public static List<Resource> of(Bans bans) {
+        var resources = new BanResources(bans);
+        return List.of(
+                new Resource("GET", "/api/v1/bans", Access.READ, resources::list),
+                new Resource("POST", "/api/v1/bans", Access.OPERATE, request -> resources.change(request, true)),
+                new Resource("POST", "/api/v1/unbans", Access.OPERATE, request -> resources.change(request, false)));
+    }
+
+    private Reply list(AdminRequest request) {
+        String limit = request.parameter("limit").orElse(Integer.toString(MAX_PAGE));
+        if (!Set.of("address", "after", "limit").containsAll(request.query().keySet())
+                || !limit.matches("[0-9]{1,4}")
+                || Integer.parseInt(limit) > MAX_PAGE) {
+            return Reply.text(400, "the parameters are address, after, and limit from 0 to " + MAX_PAGE);
+        }
+        int most = Integer.parseInt(limit);
+        Optional<Network> address;
+        Optional<Network> after;
+        try {
+            address = request.parameter("address").map(Network::parse);
+            after = request.parameter("after").map(Network::parse);
+        } catch (IllegalArgumentException e) {
+            return Reply.text(400, String.valueOf(e.getMessage()));
+        }
+        List<Ban> page = address.map(bans::covering).orElseGet(() -> bans.page(after, most));
+        ObjectNode answer =
+                json.createObjectNode().put("operator", bans.count(false)).put("automatic", bans.count(true));
+        ArrayNode list = answer.putArray("bans");
+        for (Ban ban : page) {
+            ObjectNode row = list.addObject().put("address", ban.network().toString());
+            row.put("source", ban.automatic() ? "automatic" : "operator")
+                    .put("since", ban.since().toString());
+            ban.until().ifPresent(end -> row.put("until", end.toString()));
+        }
+        if (address.isEmpty() && most > 0 && page.size() >= most) {
+            answer.put("next", page.get(page.size() - 1).network().toString());
+        }
+        return RevisionJson.reply(200, answer);
+    }
+
+    private Reply change(AdminRequest request, boolean banning) throws IOException {
+        try {
+            JsonNode body = json.readTree(request.body());
+            List<Network> networks = networks(body);
+            boolean timed = banning && body.has("for");
+            if (body.size() > (timed ? 2 : 1) || !request.query().isEmpty()) {
+                return Reply.text(
+                        400, "there are no parameters, and the body has only addresses" + (banning ? " and for" : ""));
+            }
+            String who = "operator " + request.caller().name();
+            Bans.Changed changed = (banning
+                            ? bans.ban(
+                                    networks,
+                                    timed ? Optional.of(length(body.path("for").asText())) : Optional.empty(),
+                                    who)
+                            : bans.unban(networks, who))
+                    .get(WAIT_SECONDS, TimeUnit.SECONDS);
+            ObjectNode answer = json.createObjectNode();
+            changed.warnings().forEach(answer.putArray("warnings")::add);
+            return ReplicatedReply.of(changed.replication(), answer);
+        } catch (JsonProcessingException e) {
+            return Reply.text(400, "the body is not JSON, or has more than " + MAX_ADDRESSES + " addresses");
+        } catch (IllegalArgumentException e) {
+            return Reply.text(400, String.valueOf(e.getMessage()));
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof Bans.RefusedException refused) {
+                return Reply.text(409, String.valueOf(refused.getMessage()));
+            }
+            if (e.getCause() instanceof RejectedExecutionException) {
+                return Reply.text(504, "this load balancer is about to stop; repeat the request at another one");
+            }
+            throw new IOException(e);
+        } catch (TimeoutException e) {
+            return Reply.text(504, "no answer in " + WAIT_SECONDS + " s; repeat the request");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return Reply.text(504, "this load balancer is about to stop; repeat the request at another one");
+        }
+    }
+
+    private static Duration length(String text) {
+        try {
+            return TokenFlags.ttl(text);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("for " + e.getMessage(), e);
+        }
+    }
+
+    private static List<Network> networks(JsonNode body) {
+        JsonNode addresses = body.path("addresses");
+        if (!addresses.isArray() || addresses.isEmpty() || addresses.size() > MAX_ADDRESSES) {
+            throw new IllegalArgumentException(
+                    "name 1 to " + MAX_ADDRESSES + " addresses or networks, as in {\"addresses\": [\"203.0.113.7\"]}");
+        }
+        List<Network> networks = new ArrayList<>();
+        addresses.forEach(one -> networks.add(Network.parse(one.asText())));
+        return networks;
+    }
+}

@@ -1,0 +1,130 @@
+package io.scrimplb.app.access.api;
+
+import io.scrimplb.app.model.application.AuthGuardSpec;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.core.admin.AdminResponder;
+import io.scrimplb.app.core.admin.AdminSources;
+import io.scrimplb.app.core.admin.ApiTokens;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.proxy.spec.Condition;
+import io.scrimplb.proxy.spec.ConditionalSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.HeaderEditSpec;
+import io.scrimplb.proxy.spec.HeadersSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.RateLimitSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** The filters at the domain of the console. The registry has made its route; these limit clients, ask the login, and answer. Thread-safe. */
+public final class ConsoleDomain implements AutoCloseable {
+    /** For each client. Opening the page takes about forty requests. */
+    private static final RateLimitSpec RATE = new RateLimitSpec(30, Duration.ofSeconds(1), 600, "");
+
+    private static final Condition AT_LOGIN = new Condition(
+            List.of(), List.of(), List.of(SessionResources.LOGIN), List.of(), List.of(), List.of(), Map.of());
+
+    /** Says which identity headers the filters have guarded. A reload changes the login a moment before it changes the filters. */
+    private static final String GUARDED = "x-scrimp-login";
+
+    private final AdminResponder responder;
+
+    /** @param pages those of the admin address */
+    public ConsoleDomain(AdminSources pages, SessionResources sessions, ApiTokens tokens) {
+        // Of two resources with the same path, the first one answers.
+        List<Resource> resources = new ArrayList<>(sessions.onDomain());
+        resources.addAll(pages.resources());
+        this.responder = new AdminResponder(
+                new AdminSources(pages.notReady(), pages.metrics(), pages.status(), resources), tokens);
+    }
+
+    /** Completes the upstream of the console. Its login is bound afterwards, as those of applications are. */
+    public ProxySpec bind(ProxySpec spec, Optional<LoginConfig> login) {
+        List<UpstreamSpec> upstreams = new ArrayList<>(spec.upstreams());
+        upstreams.replaceAll(
+                one -> one.name().equals(ConsoleConfig.UPSTREAM) ? one.withOnly(filters(one, login)) : one);
+        return new ProxySpec(
+                spec.revision(),
+                spec.listeners(),
+                spec.routes(),
+                upstreams,
+                spec.tls(),
+                spec.limits(),
+                spec.timeouts(),
+                spec.trustedProxies(),
+                spec.identity());
+    }
+
+    private List<FilterSpec> filters(UpstreamSpec upstream, Optional<LoginConfig> login) {
+        List<FilterSpec> filters = new ArrayList<>(upstream.filters());
+        filters.add(RATE);
+        login.ifPresent(used -> {
+            filters.add(0, new AuthGuardSpec(used.headers(), List.of(), Set.of(), List.of(used), false));
+            // The login only says who the user is. The roles decide afterwards.
+            var scope = new AuthSpec.Scope("", true, login);
+            var anybody = new AuthSpec(Map.of(), used.name(), List.of(AuthSpec.EVERYBODY), List.of(), scope);
+            filters.add(new ConditionalSpec(AT_LOGIN, List.of(), anybody));
+        });
+        filters.add(new HeadersSpec(
+                new HeaderEditSpec(Map.of(GUARDED, fingerprint(login)), Map.of(), List.of()), HeaderEditSpec.NONE));
+        filters.add(responder);
+        return filters;
+    }
+
+    /**
+     * Who the login says that the user is; empty if it says nothing, or the user has no role.
+     *
+     * @param headers of the request, by their names in lower case
+     */
+    static Optional<ConsoleConfig.User> user(ConsoleConfig console, Map<String, String> headers) {
+        String name = "";
+        String email = "";
+        List<String> groups = new ArrayList<>();
+        LoginConfig login = console.login().orElseThrow();
+        if (!fingerprint(console.login()).equals(headers.get(GUARDED))) {
+            return Optional.empty();
+        }
+        for (String header : login.headers()) {
+            String key = header.toLowerCase(Locale.ROOT);
+            String value = new String(
+                    headers.getOrDefault(key, "").getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+            if (value.isEmpty()) {
+                continue;
+            }
+            if (key.endsWith("user") || key.endsWith("username")) {
+                name = value;
+            } else if (key.endsWith("email") && value.chars().allMatch(c -> c < 0x80)) {
+                // In lower case, other letters could become those of somebody else's address.
+                email = value.toLowerCase(Locale.ROOT);
+            } else if (key.endsWith("groups")) {
+                boolean bars = key.startsWith("x-authentik-") && login.kind() instanceof LoginConfig.Forward;
+                Arrays.stream(value.split(bars ? "\\|" : ","))
+                        .map(String::strip)
+                        .forEach(groups::add);
+            }
+        }
+        return name.isEmpty() && email.isEmpty() && groups.isEmpty()
+                ? Optional.empty()
+                : console.fromLogin(email.isEmpty() ? name : email, email, groups);
+    }
+
+    private static String fingerprint(Optional<LoginConfig> login) {
+        return login.map(one -> one.name() + "/" + String.join(",", one.headers()))
+                .orElse("none");
+    }
+
+    @Override
+    public void close() {
+        responder.close();
+    }
+}

@@ -1,0 +1,315 @@
+package io.scrimplb.app.access.api;
+
+import io.scrimplb.app.core.api.RevisionJson;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.access.auth.Bcrypt;
+import io.scrimplb.app.access.auth.Passwords;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Caller;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.peers.Replication;
+import io.scrimplb.app.core.store.credentials.AccessControl;
+import io.scrimplb.app.core.store.credentials.ConsoleSessions;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.CredentialRef;
+import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** Logs in to the console and out of it, makes the links of {@code scrimp console}, and hashes passwords. Thread-safe. */
+public final class SessionResources {
+    public static final String TICKETS = "/api/v1/tickets";
+
+    /** On the domain of the console, behind its login. */
+    public static final String LOGIN = Resource.LOGIN;
+
+    /** Where the page takes a ticket. Browsers do not send this part of a link, so no log has it. */
+    private static final String LANDING = "/#/login/";
+
+    /** The name of those who come by a link. */
+    private static final String LINK_USER = "console";
+
+    /**
+     * Passwords of one client that wait for their check. Further ones get 429. The queue of the checks limits the clients, and lets a user pass
+     * those who guess. A limit for all in front of it would let them keep everybody out.
+     */
+    static final int MAX_WAITING_OF_CLIENT = 8;
+
+    /** Only a load balancer that stops takes so long. */
+    private static final long WAIT_SECONDS = 60;
+
+    private static final Reply TOO_MANY =
+            Reply.text(429, "too many logins were tried; try again in a moment").with("Retry-After", "5");
+
+    private final ConsoleSessions sessions;
+    private final Supplier<Optional<ConsoleConfig>> config;
+    private final Supplier<Optional<Passwords>> passwords;
+    private final JsonTrees json = new JsonTrees();
+
+    /** The client of each password that waits. Guards itself. */
+    private final List<Long> waiting = new ArrayList<>();
+
+    /** @param passwords asked only when a password comes; empty while the load balancer stops */
+    public SessionResources(
+            ConsoleSessions sessions,
+            Supplier<Optional<ConsoleConfig>> config,
+            Supplier<Optional<Passwords>> passwords) {
+        this.sessions = sessions;
+        this.config = config;
+        this.passwords = passwords;
+    }
+
+    /**
+     * @param published the URL of the console on its domain, without a slash at the end, while it is served there
+     * @param admin the bound admin address
+     */
+    public List<Resource> resources(Supplier<Optional<String>> published, Supplier<Optional<InetSocketAddress>> admin) {
+        return List.of(
+                new Resource("GET", Resource.SESSION, Access.PUBLIC, request -> show(request.caller(), false)),
+                late("POST", Resource.SESSION, Access.PUBLIC, this::logIn),
+                late("DELETE", Resource.SESSION, Access.READ, this::logOut),
+                late("POST", TICKETS, Access.OPERATE, request -> link(request, published.get(), admin.get())),
+                late("POST", "/api/v1/password-hashes", Access.OPERATE, this::hash));
+    }
+
+    /** What the domain of the console has in addition, or in place of the others. */
+    List<Resource> onDomain() {
+        return List.of(
+                new Resource("GET", Resource.SESSION, Access.PUBLIC, request -> show(request.caller(), true)),
+                late("GET", LOGIN, Access.PUBLIC, this::afterLogin));
+    }
+
+    private Resource late(String method, String path, Access access, Resource.LateHandler handler) {
+        Resource.LateHandler limited = request -> {
+            CompletableFuture<Reply> reply;
+            try {
+                reply = handler.answerLater(request);
+            } catch (JsonProcessingException e) {
+                reply = now(Reply.text(400, "the body is not JSON"));
+            } catch (IOException | RuntimeException e) {
+                reply = CompletableFuture.failedFuture(e);
+            }
+            return reply.completeOnTimeout(Reply.BUSY, WAIT_SECONDS, TimeUnit.SECONDS)
+                    .exceptionallyCompose(SessionResources::refusal);
+        };
+        return Resource.late(method, path, access, limited);
+    }
+
+    private boolean enter(Long client) {
+        synchronized (waiting) {
+            return Collections.frequency(waiting, client) < MAX_WAITING_OF_CLIENT && waiting.add(client);
+        }
+    }
+
+    private void leave(Long client) {
+        synchronized (waiting) {
+            waiting.remove(client);
+        }
+    }
+
+    private static CompletableFuture<Reply> refusal(Throwable failure) {
+        Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
+        if (cause instanceof AccessControl.RefusedException) {
+            return now(Reply.text(409, String.valueOf(cause.getMessage())));
+        }
+        return cause instanceof RejectedExecutionException ? now(Reply.BUSY) : CompletableFuture.failedFuture(cause);
+    }
+
+    private static CompletableFuture<Reply> now(Reply reply) {
+        return CompletableFuture.completedFuture(reply);
+    }
+
+    private Reply show(Caller caller, boolean onDomain) {
+        ObjectNode answer = json.createObjectNode();
+        Access access = caller.isAnyLocalUser() ? Access.READ : caller.access();
+        boolean reads = access == Access.READ || access == Access.OPERATE;
+        if (reads) {
+            answer.put("name", caller.name()).put("role", access.role()).put("owner", caller.ownsProcess());
+        }
+        if (!reads || caller.isAnyLocalUser()) {
+            ArrayNode ways = answer.putArray("ways").add("link").add("token");
+            if (!hashes().isEmpty()) {
+                ways.add("password");
+            }
+            if (onDomain && config.get().flatMap(ConsoleConfig::login).isPresent()) {
+                answer.put("login-url", LOGIN);
+            }
+        }
+        return RevisionJson.reply(200, answer);
+    }
+
+    private Map<String, String> hashes() {
+        return sessions.arePossible() ? config.get().map(ConsoleConfig::hashes).orElse(Map.of()) : Map.of();
+    }
+
+    private CompletableFuture<Reply> logIn(AdminRequest request) throws IOException {
+        JsonNode body = json.readTree(request.text());
+        if (body.has("ticket")) {
+            return sessions.redeem(body.path("ticket").asText())
+                    .thenApply(session -> session.map(this::begun)
+                            .orElseGet(() -> unauthorized(
+                                    "this link was used already, or has expired; 'scrimp console' prints a new one")));
+        }
+        if (!body.has("user") || !body.has("password")) {
+            return now(Reply.text(400, "send a ticket, or a user and a password"));
+        }
+        // One configuration for the hash and the role, whatever a reload does meanwhile.
+        ConsoleConfig users =
+                config.get().filter(one -> !one.hashes().isEmpty()).orElse(null);
+        if (users == null) {
+            return now(unauthorized("the console has no users; log in with the link of 'scrimp console'"));
+        }
+        String name = body.path("user").asText();
+        Reply wrong = unauthorized("the name or the password is wrong");
+        Long client = ClientAddresses.clientKey(request.client());
+        if (!enter(client)) {
+            return now(TOO_MANY);
+        }
+        return passwords
+                .get()
+                .map(checks ->
+                        checks.check(users.hashes(), name, body.path("password").asText(), request.client()))
+                .orElseGet(() -> CompletableFuture.completedFuture(Passwords.Verdict.BUSY))
+                .whenComplete((verdict, failure) -> leave(client))
+                .thenCompose(verdict -> switch (verdict) {
+                    case RIGHT ->
+                        sessions.begin(users.withPassword(name).orElseThrow())
+                                .thenApply(session -> session.map(this::begun).orElse(wrong));
+                    case WRONG -> now(wrong);
+                    case TOO_MANY, BUSY -> now(TOO_MANY);
+                });
+    }
+
+    private static Reply unauthorized(String why) {
+        return Reply.text(401, why).with("WWW-Authenticate", "Bearer realm=\"scrimp admin\"");
+    }
+
+    private Reply begun(ConsoleSessions.Issued session) {
+        return RevisionJson.reply(
+                200,
+                json.createObjectNode()
+                        .put("token", session.text())
+                        .put("expires", session.expires().toString()));
+    }
+
+    private CompletableFuture<Reply> logOut(AdminRequest request) {
+        return sessions.end(request.caller().credential())
+                .thenApply(ended -> ended.map(SessionResources::loggedOut)
+                        .orElseGet(() -> Reply.text(200, "this is no session, so nothing has ended")));
+    }
+
+    /** The session still works at the load balancers that have not got its end. */
+    private static Reply loggedOut(Replication stored) {
+        return Reply.text(
+                stored.isProvisional() ? 202 : 200,
+                stored.missing().isEmpty() ? "logged out" : "logged out; " + stored.message());
+    }
+
+    /** The filters of the domain have removed the client's identity headers, and the login has set its own. */
+    private CompletableFuture<Reply> afterLogin(AdminRequest request) {
+        ConsoleConfig console =
+                config.get().filter(one -> one.login().isPresent()).orElse(null);
+        if (console == null) {
+            return now(Reply.text(404, "the console has no login"));
+        }
+        return ConsoleDomain.user(console, request.headers())
+                .map(user -> sessions.ticket(user)
+                        .thenApply(ticket -> Reply.text(303, "logged in").with("Location", LANDING + ticket.text())))
+                .orElseGet(
+                        () -> now(
+                                Reply.text(
+                                        403,
+                                        "you are logged in, but neither your e-mail address nor a group of yours is among the operators or viewers of the console")));
+    }
+
+    /** A session gets no link. With one, it would outlast its own end and the removal of its user. */
+    private CompletableFuture<Reply> link(
+            AdminRequest request, Optional<String> published, Optional<InetSocketAddress> admin) throws IOException {
+        if (!request.caller().ownsProcess() || !request.caller().credential().equals(CredentialRef.NONE)) {
+            return now(
+                    Reply.text(
+                            403,
+                            "a link needs the admin-token, or 'scrimp console' on the machine of a load balancer, as its user or with sudo"));
+        }
+        String role = json.readTree(request.body().length == 0 ? "{}" : request.text())
+                .path("role")
+                .asText(Access.OPERATE.role());
+        boolean operator = role.equals(Access.OPERATE.role());
+        if (!operator && !role.equals(Access.READ.role())) {
+            return now(Reply.text(400, "the role must be operator or viewer"));
+        }
+        if (published.isEmpty() && admin.isEmpty()) {
+            return now(Reply.text(
+                    409, "the console is served nowhere; set admin-address, or console.domain with certificates"));
+        }
+        ObjectNode answer = json.createObjectNode();
+        String base = published.orElseGet(() -> adminUrl(admin.orElseThrow(), answer));
+        if (!sessions.arePossible()) {
+            answer.put(
+                    "note",
+                    "this link logs nobody in, because the cluster has no secret; to make changes in the console, set cluster-secret or admin-token");
+            return now(RevisionJson.reply(200, answer.put("url", base + "/")));
+        }
+        if (published.isEmpty() && config.get().flatMap(ConsoleConfig::domain).isPresent()) {
+            answer.put("note", "the console is not served at its domain; 'scrimp status' says why");
+        }
+        return sessions.ticket(new ConsoleConfig.User(LINK_USER, operator, "")).thenApply(ticket -> {
+            answer.put("url", base + LANDING + ticket.text())
+                    .put("ticket", ticket.text())
+                    .put("role", role);
+            return RevisionJson.reply(
+                    200, answer.put("expires", ticket.expires().toString()));
+        });
+    }
+
+    /** Makes a link that logs an operator in at this admin address, once and within ten minutes. Needs a cluster secret. */
+    public CompletableFuture<String> operatorLink(InetSocketAddress admin) {
+        return sessions.ticket(new ConsoleConfig.User(LINK_USER, true, ""))
+                .thenApply(ticket -> adminUrl(admin, json.createObjectNode()) + LANDING + ticket.text());
+    }
+
+    /** @param answer gets what SSH has to forward, if other machines cannot open the URL */
+    private static String adminUrl(InetSocketAddress bound, ObjectNode answer) {
+        InetSocketAddress address =
+                bound.getAddress().isAnyLocalAddress() ? new InetSocketAddress("127.0.0.1", bound.getPort()) : bound;
+        String text = AddressText.of(address);
+        if (address.getAddress().isLoopbackAddress()) {
+            answer.put("ssh-forward", (text.startsWith("127.0.0.1:") ? address.getPort() : text) + ":" + text);
+        }
+        return "http://" + text;
+    }
+
+    private CompletableFuture<Reply> hash(AdminRequest request) throws IOException {
+        byte[] password =
+                json.readTree(request.text()).path("password").asText("").getBytes(StandardCharsets.UTF_8);
+        if (password.length == 0 || password.length > Bcrypt.MAX_PASSWORD_BYTES) {
+            return now(Reply.text(422, "the password must have 1 to " + Bcrypt.MAX_PASSWORD_BYTES + " bytes"));
+        }
+        return passwords
+                .get()
+                .map(checks -> checks.hash(password))
+                .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()))
+                .thenApply(made -> made.map(hash ->
+                                RevisionJson.reply(200, json.createObjectNode().put("hash", hash)))
+                        .orElse(Reply.BUSY));
+    }
+}

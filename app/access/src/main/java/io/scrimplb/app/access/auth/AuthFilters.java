@@ -1,0 +1,170 @@
+package io.scrimplb.app.access.auth;
+
+import io.scrimplb.app.model.application.AuthGuardSpec;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.proxy.filter.FilteredRequest;
+import io.scrimplb.proxy.filter.RequestFilter;
+import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replaces each {@link AuthSpec} and {@link AuthGuardSpec} of a spec by a filter that works. Equal values keep their filter, and equal
+ * configurations their {@link Login}. Only {@link #problems} is thread-safe.
+ */
+public final class AuthFilters implements AutoCloseable {
+
+    private final AuthContext context;
+    private volatile Map<LoginConfig, Login> logins = Map.of();
+    private Map<FilterSpec, FilterSpec> filters = Map.of();
+
+    /** Null until an application has users, or the console needs it. */
+    private @Nullable PasswordChecks passwords;
+
+    public AuthFilters(AuthContext context) {
+        this.context = context;
+    }
+
+    /** Makes a login of each kind. */
+    private Login open(LoginConfig config) {
+        if (config.kind() instanceof LoginConfig.Forward forward) {
+            return new ForwardLogin(config, forward, context, ForwardLogin.MAX_IN_FLIGHT);
+        }
+        return new OidcLogin(config, (LoginConfig.Oidc) config.kind(), context);
+    }
+
+    public ProxySpec bind(ProxySpec spec) {
+        follow(spec.upstreams());
+        Map<FilterSpec, FilterSpec> next = new HashMap<>();
+        List<UpstreamSpec> upstreams = new ArrayList<>(spec.upstreams());
+        upstreams.replaceAll(upstream -> guard(upstream).isEmpty()
+                ? upstream
+                : upstream.withOnly(upstream.filters().stream()
+                        .map(filter -> filter.map(value -> bound(value, next)))
+                        .toList()));
+        filters = next;
+        logins.values().forEach(login -> upstreams.addAll(login.upstreams(spec.upstreams())));
+        if (passwords != null) {
+            passwords.retain(next.keySet().stream()
+                    .flatMap(value -> value instanceof AuthSpec rule
+                            ? Stream.of(rule.scope().tenant())
+                            : Stream.empty())
+                    .collect(Collectors.toSet()));
+        }
+        return new ProxySpec(
+                spec.revision(),
+                spec.listeners(),
+                LoginRoutes.add(spec.routes(), upstreams),
+                upstreams,
+                spec.tls(),
+                spec.limits(),
+                spec.timeouts(),
+                spec.trustedProxies(),
+                spec.identity());
+    }
+
+    private static Optional<AuthGuardSpec> guard(UpstreamSpec upstream) {
+        return !upstream.filters().isEmpty() && upstream.filters().get(0) instanceof AuthGuardSpec guard
+                ? Optional.of(guard)
+                : Optional.empty();
+    }
+
+    /** Opens the logins that are used now, and closes the others. */
+    private void follow(List<UpstreamSpec> upstreams) {
+        Map<LoginConfig, Login> before = new HashMap<>(logins);
+        Map<LoginConfig, Login> next = new LinkedHashMap<>();
+        upstreams.stream()
+                .flatMap(upstream -> guard(upstream).stream())
+                .flatMap(guard -> guard.logins().stream())
+                .distinct()
+                .forEach(config -> {
+                    Login known = before.remove(config);
+                    next.put(config, known == null ? open(config) : known);
+                });
+        logins = next;
+        before.values().forEach(Login::close);
+    }
+
+    private FilterSpec bound(FilterSpec value, Map<FilterSpec, FilterSpec> next) {
+        return value instanceof AuthSpec || value instanceof AuthGuardSpec
+                ? next.computeIfAbsent(
+                        value, same -> Objects.requireNonNullElseGet(filters.get(value), () -> create(value)))
+                : value;
+    }
+
+    private FilterSpec create(FilterSpec value) {
+        if (!(value instanceof AuthSpec rule)) {
+            return AuthGuard.of((AuthGuardSpec) value, this::login);
+        }
+        if (rule.login().isEmpty()) {
+            return new PasswordFilter(rule, checks());
+        }
+        LoginConfig config = rule.scope().login().orElse(null);
+        return config == null ? new Unusable() : new LoginFilter(rule, config, login(config));
+    }
+
+    private PasswordChecks checks() {
+        if (passwords == null) {
+            passwords = new PasswordChecks(context, System::nanoTime, Bcrypt::matches);
+        }
+        return passwords;
+    }
+
+    public Passwords passwords() {
+        return new Passwords(checks());
+    }
+
+    /** For a filter whose login is not known. */
+    private record Unusable() implements RequestFilter {
+        @Override
+        public LocalReply apply(FilteredRequest request) {
+            return LoginFilter.UNUSABLE;
+        }
+
+        @Override
+        public Protection protection() {
+            return Protection.ACCESS;
+        }
+
+        @Override
+        public String name() {
+            return "auth";
+        }
+    }
+
+    private Login login(LoginConfig config) {
+        return Objects.requireNonNull(logins.get(config));
+    }
+
+    /** What is wrong with the logins. */
+    public List<Problem> problems() {
+        List<Problem> all = new ArrayList<>();
+        logins.forEach((config, login) -> login.problems()
+                .forEach(line -> all.add(new Problem(new Subject("login", config.name()), line, Instant.now()))));
+        return all;
+    }
+
+    @Override
+    public void close() {
+        logins.values().forEach(Login::close);
+        logins = Map.of();
+        if (passwords != null) {
+            passwords.close();
+        }
+    }
+}

@@ -1,0 +1,151 @@
+package io.scrimplb.app.access.auth;
+
+import io.scrimplb.app.model.application.AuthGuardSpec;
+import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.proxy.filter.FilteredRequest;
+import io.scrimplb.proxy.filter.ParsedRequest;
+import io.scrimplb.proxy.filter.RequestFilter;
+import io.scrimplb.proxy.http.Cookies;
+import io.scrimplb.proxy.http.HeaderEdit;
+import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.http.RequestPath;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The first filter of an application. It is the one place that removes session cookies and the passwords of other
+ * owners, and it gives logins the requests for their own paths. Later filters still see what the client has sent.
+ *
+ * @param forged removes the {@link AuthGuardSpec#headers} in every spelling, also from a trailer
+ * @param answering the logins of the application that have paths of their own
+ */
+record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> answering) implements RequestFilter {
+
+    private static final String COOKIE = "cookie";
+    private static final HeaderEdit NO_COOKIES = HeaderEdit.remove(COOKIE);
+    static final HeaderEdit NO_PASSWORD = HeaderEdit.remove(BasicCredentials.HEADER);
+
+    /** A login with its {@link Login#ownPaths}. */
+    record Answering(LoginConfig config, Login login, List<String> paths) {}
+
+    static AuthGuard of(AuthGuardSpec spec, Function<LoginConfig, Login> logins) {
+        return new AuthGuard(
+                spec,
+                spec.headers().stream().map(HeaderEdit::remove).toList(),
+                spec.logins().stream()
+                        .map(config -> new Answering(
+                                config,
+                                logins.apply(config),
+                                logins.apply(config).ownPaths()))
+                        .filter(one -> !one.paths().isEmpty())
+                        .toList());
+    }
+
+    @Override
+    public @Nullable LocalReply apply(FilteredRequest request) {
+        if (spec.cookies().contains(LoginConfig.OWN_COOKIE)) {
+            ParsedRequest.of(request).responseEdits().reserveCookies(LoginConfig.OWN_COOKIES);
+        }
+        Answering own = answering(request);
+        if (own != null) {
+            return LoginFilter.covers(own.config(), request) ? own.login().answer(request) : LoginFilter.UNUSABLE;
+        }
+        remove(request);
+        return null;
+    }
+
+    @Override
+    public @Nullable LocalReply preview(FilteredRequest request) {
+        Answering own = answering(request);
+        if (own == null) {
+            remove(request);
+        } else {
+            ParsedRequest.of(request).explain(() -> "the login " + own.config().name() + " answers this path");
+            var unused = request.suspend(() -> {});
+        }
+        return null;
+    }
+
+    private @Nullable Answering answering(FilteredRequest request) {
+        if (answering.isEmpty()) {
+            return null;
+        }
+        String path = ParsedRequest.of(request).head().path().decodedText();
+        for (Answering one : answering) {
+            if (isWithin(path, one.paths())) {
+                return one;
+            }
+        }
+        return null;
+    }
+
+    static boolean isWithin(String path, List<String> prefixes) {
+        for (String prefix : prefixes) {
+            if (RequestPath.isWithin(path, prefix, false)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void remove(FilteredRequest request) {
+        for (int i = 0; i < forged.size(); i++) {
+            request.editRequest(forged.get(i));
+        }
+        RequestHead head = ParsedRequest.of(request).head();
+        String kept = spec.cookies().isEmpty() ? null : without(head.values(COOKIE), spec.cookies());
+        if (kept != null) {
+            request.editRequest(kept.isEmpty() ? NO_COOKIES : HeaderEdit.set("Cookie", kept));
+        }
+
+        if (!spec.users().isEmpty()) {
+            for (String value : head.values(BasicCredentials.HEADER)) {
+                BasicCredentials sent = BasicCredentials.parse(value);
+                if (sent != null && spec.hidesPasswordOf(sent.user())) {
+                    request.editRequest(NO_PASSWORD);
+                }
+            }
+        }
+    }
+
+    /** The cookies of some header lines, without those whose names have one of some beginnings. Null if there is no such cookie. */
+    static @Nullable String without(List<String> lines, List<String> names) {
+        StringBuilder kept = new StringBuilder();
+        boolean removed = false;
+        for (Cookies cookies = new Cookies(lines); cookies.next(); ) {
+            if (beginsWithOne(cookies, names)) {
+                removed = true;
+            } else {
+                cookies.appendTo(kept.append(kept.isEmpty() ? "" : "; "));
+            }
+        }
+        return removed ? kept.toString().strip() : null;
+    }
+
+    private static boolean beginsWithOne(Cookies cookies, List<String> names) {
+        for (String name : names) {
+            if (cookies.startsWith(name)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public Protection protection() {
+        return Protection.ACCESS;
+    }
+
+    /** It would remove the identity that the filters of the other application have established. */
+    @Override
+    public boolean appliesToRewrittenRequests() {
+        return false;
+    }
+
+    @Override
+    public String name() {
+        return "auth-headers";
+    }
+}

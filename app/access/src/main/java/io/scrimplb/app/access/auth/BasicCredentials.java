@@ -1,0 +1,60 @@
+package io.scrimplb.app.access.auth;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Base64;
+import org.jspecify.annotations.Nullable;
+
+/** The name and password in an {@code Authorization} header (RFC 7617). The password stays in the bytes that the client sent. */
+final class BasicCredentials {
+
+    static final String HEADER = "authorization";
+    private static final String SCHEME = "basic ";
+
+    /** Longer than any valid name. A request that waits keeps no more of its name, and of its password only what bcrypt reads. */
+    private static final int MAX_USER_BYTES = 1024;
+
+    private final String user;
+    private final byte[] password;
+
+    private BasicCredentials(String user, byte[] password) {
+        this.user = user;
+        this.password = password;
+    }
+
+    /** Those of a form. */
+    static BasicCredentials of(String user, String password) {
+        byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
+        return new BasicCredentials(user, Arrays.copyOf(bytes, Math.min(bytes.length, Bcrypt.MAX_PASSWORD_BYTES)));
+    }
+
+    /** Returns null if the value has another scheme, or is not valid. */
+    static @Nullable BasicCredentials parse(String value) {
+        if (!value.regionMatches(true, 0, SCHEME, 0, SCHEME.length())) {
+            return null;
+        }
+        byte[] pair;
+        try {
+            pair = Base64.getDecoder().decode(value.substring(SCHEME.length()).strip());
+        } catch (IllegalArgumentException notBase64) {
+            return null;
+        }
+        for (int colon = 0; colon < pair.length; colon++) {
+            if (pair[colon] == ':') {
+                return new BasicCredentials(
+                        new String(pair, 0, Math.min(colon, MAX_USER_BYTES), StandardCharsets.UTF_8),
+                        Arrays.copyOfRange(
+                                pair, colon + 1, Math.min(pair.length, colon + 1 + Bcrypt.MAX_PASSWORD_BYTES)));
+            }
+        }
+        return null;
+    }
+
+    String user() {
+        return user;
+    }
+
+    byte[] password() {
+        return password;
+    }
+}

@@ -1,0 +1,199 @@
+package io.scrimplb.app.access.auth;
+
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.proxy.filter.FilteredRequest;
+import io.scrimplb.proxy.filter.ParsedRequest;
+import io.scrimplb.proxy.filter.Subrequest;
+import io.scrimplb.proxy.http.HeaderEdit;
+import io.scrimplb.proxy.http.HttpHeader;
+import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.proxy.transport.ClientAddresses;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Forward auth: asks a service about each request, as Authelia, Authentik and oauth2-proxy expect it. The service is an upstream of the
+ * proxy: one of the operator's applications, or one that this class makes for the host in the URL.
+ */
+final class ForwardLogin implements Login {
+
+    /** Long enough for a service that refreshes a token at its provider. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    /** The sign-in page of oauth2-proxy has 9 KB. */
+    private static final int MAX_BODY_BYTES = 64 * 1024;
+
+    /** Questions without an answer. One client may have a quarter, which is more than a browser needs for a page. */
+    static final int MAX_IN_FLIGHT = 1024;
+
+    private static final String SET_COOKIE = "Set-Cookie";
+
+    /** The service may have rules for paths, and would read this one differently from the application. */
+    private static final LocalReply DOT_SEGMENT =
+            LocalReply.ambiguousPath("some programs would find a dot segment or a host in the path");
+
+    private final LoginConfig config;
+    private final LoginConfig.Forward service;
+    private final String upstream;
+    private final String target;
+    private final int maxInFlight;
+    private final @Nullable LoginAddresses addresses;
+
+    private final AtomicInteger inFlight = new AtomicInteger();
+    private final Map<Long, Integer> ofClient = new ConcurrentHashMap<>();
+
+    /** Why the last question got no answer; null if it got one. */
+    private volatile @Nullable LocalReply failure;
+
+    private volatile boolean applicationMissing;
+
+    ForwardLogin(LoginConfig config, LoginConfig.Forward service, AuthContext context, int maxInFlight) {
+        this.maxInFlight = maxInFlight;
+        this.config = config;
+        this.service = service;
+        URI url = URI.create(service.url().toASCIIString());
+        this.target = (url.getRawPath().isEmpty() ? "/" : url.getRawPath())
+                + (url.getRawQuery() == null ? "" : "?" + url.getRawQuery());
+        this.upstream = service.application().orElse(LoginConfig.UPSTREAM + config.name());
+        this.addresses =
+                service.application().isPresent() ? null : new LoginAddresses(upstream, url, context.bindAgain());
+    }
+
+    @Override
+    public List<UpstreamSpec> upstreams(List<UpstreamSpec> applications) {
+        applicationMissing = addresses == null
+                && applications.stream().noneMatch(one -> one.name().equals(upstream));
+        return addresses == null ? List.of() : List.of(addresses.upstream());
+    }
+
+    @Override
+    public @Nullable LocalReply check(AuthSpec rule, FilteredRequest filtered) {
+        ParsedRequest request = ParsedRequest.of(filtered);
+        if (request.head().path().mayLoseSegments()) {
+            return DOT_SEGMENT;
+        }
+
+        // A load balancer on the way would replace X-Forwarded-Host, or pass the question to whoever has that domain.
+        var question = new Subrequest(
+                upstream,
+                target,
+                ForwardRequest.of(request).headers(service.url().getRawAuthority()),
+                addresses == null,
+                TIMEOUT,
+                MAX_BODY_BYTES);
+        long client = ClientAddresses.clientKey(request.client());
+        int own = ofClient.merge(client, 1, Integer::sum);
+        if (inFlight.incrementAndGet() > maxInFlight || own > maxInFlight / 4) {
+            ended(client);
+            return UNAVAILABLE;
+        }
+        request.ask(question, answer -> {
+            ended(client);
+            return resumed -> decide(answer, resumed);
+        });
+        return null;
+    }
+
+    private void ended(long client) {
+        inFlight.decrementAndGet();
+        ofClient.computeIfPresent(client, (same, count) -> count == 1 ? null : count - 1);
+    }
+
+    private @Nullable LocalReply decide(LocalReply answer, FilteredRequest request) {
+        failure = answer.cause() == null ? null : answer;
+        if (answer.cause() != null) {
+            return UNAVAILABLE;
+        }
+        List<HttpHeader> cookies =
+                answer.headers().stream().filter(one -> one.is(SET_COOKIE)).toList();
+        if (answer.status() < 300) {
+            identify(answer.headers(), request);
+            passOn(cookies, request);
+            return null;
+        }
+        // Not kept from the question, because the memory budget would not count that copy of the headers.
+        ForwardRequest asked = ForwardRequest.of(ParsedRequest.of(request));
+        if (answer.status() == 401 && service.signIn().isPresent() && asked.opensPage()) {
+            String back = URLEncoder.encode(asked.url(), StandardCharsets.ISO_8859_1);
+            return new LocalReply(302, null, "", cookies, ByteBuffer.allocate(0))
+                    .withHeader("Location", service.signIn().get().replace("{url}", back))
+                    .withHeader("Cache-Control", "no-store");
+        }
+        ErrorCause cause = answer.status() == 401
+                ? ErrorCause.UNAUTHORIZED
+                : answer.status() == 403 ? ErrorCause.NOT_ALLOWED : null;
+        return new LocalReply(answer.status(), cause, "", answer.headers(), answer.body());
+    }
+
+    /** Removes each header again, because an earlier filter may have set it. */
+    private void identify(List<HttpHeader> answered, FilteredRequest request) {
+        for (String name : config.headers()) {
+            request.editRequest(HeaderEdit.remove(name));
+            for (HttpHeader header : answered) {
+                if (header.is(name)) {
+                    request.editRequest(HeaderEdit.add(name, header.value()));
+                }
+            }
+        }
+    }
+
+    /** Gives the client a renewed session, and keeps it out of caches, from which others could get it. */
+    private static void passOn(List<HttpHeader> cookies, FilteredRequest request) {
+        if (cookies.isEmpty()) {
+            return;
+        }
+        // This puts the stage of the filter rewrite first, so that it changes only the application's cookies.
+        var unused = ParsedRequest.of(request).rewrite();
+        request.addStage(response -> {
+            cookies.forEach(cookie -> response.edit(HeaderEdit.add(SET_COOKIE, cookie.value())));
+            response.edit(HeaderEdit.set("Cache-Control", "no-store"));
+            response.edit(HeaderEdit.remove("CDN-Cache-Control"));
+            response.edit(HeaderEdit.remove("Surrogate-Control"));
+        });
+    }
+
+    @Override
+    public List<String> problems() {
+        LocalReply last = failure;
+        String fault;
+        if (applicationMissing) {
+            fault = "you have no application " + upstream
+                    + ", so clients get 503: start it, or correct the key application";
+        } else if (addresses != null && addresses.isUnknown()) {
+            fault = "the host " + service.url().getHost() + " is not found, so clients get 503: correct url";
+        } else if (last == null) {
+            return List.of();
+        } else if (last.cause() == ErrorCause.LOOP_DETECTED) {
+            fault = "url leads to a load balancer, so clients get 503: name the application behind it in the key"
+                    + " application";
+        } else if (last.cause() == ErrorCause.UPSTREAM_TLS && addresses != null) {
+            fault = service.url().getRawAuthority()
+                    + " cannot be reached by https, so clients get 503: the log says why."
+                    + " For a private authority, make it a static backend with backend-tls, and name that in the key application";
+        } else {
+            fault = (addresses == null ? upstream : service.url().getRawAuthority()) + " gives no answer ("
+                    + Objects.requireNonNull(last.cause()).label() + "), so clients get 503: start the service, or"
+                    + " correct url";
+        }
+        return List.of(fault);
+    }
+
+    @Override
+    public void close() {
+        if (addresses != null) {
+            addresses.close();
+        }
+    }
+}

@@ -1,0 +1,82 @@
+package io.scrimplb.app.access.auth;
+
+import io.scrimplb.app.core.config.StaticBackendConfig;
+import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.routing.StaticBackends;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.ConnectionSpec;
+import io.scrimplb.proxy.spec.EndpointProtocol;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.EndpointTlsSpec;
+import io.scrimplb.proxy.spec.ProxyProtocol;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.seed.io.IpLiteral;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The upstream for the host in a login's URL. Its name is looked up regularly, like those of static backends. Thread-safe. */
+final class LoginAddresses implements AutoCloseable {
+
+    private static final int WEIGHT = 100;
+
+    private final String name;
+    private final ConnectionSpec connection;
+    private final StaticBackends lookups;
+
+    /** Null until the name servers have answered. */
+    private volatile @Nullable List<InetSocketAddress> found;
+
+    /** @param changed runs when {@link #upstream} has other endpoints, on any thread */
+    LoginAddresses(String name, URI url, Runnable changed) {
+        this.name = name;
+        boolean https = url.getScheme().equalsIgnoreCase("https");
+        String host = url.getHost().replaceAll("[\\[\\]]", "");
+        Optional<String> serverName = IpLiteral.parse(host).isPresent() ? Optional.empty() : Optional.of(host);
+        this.connection = https
+                ? new ConnectionSpec(
+                        EndpointProtocol.HTTPS, new EndpointTlsSpec(List.of(), serverName, false), ProxyProtocol.NONE)
+                : ConnectionSpec.HTTP;
+        this.lookups = new StaticBackends(InetAddress::getAllByName, applications -> {
+            found = applications.get(0).addresses().stream()
+                    .filter(address -> !address.isUnresolved())
+                    .toList();
+            changed.run();
+        });
+        var address = new HostPort(host, url.getPort() >= 0 ? url.getPort() : https ? 443 : 80);
+        lookups.useSoon(() -> List.of(new StaticBackendConfig(
+                name,
+                List.of(address),
+                Optional.empty(),
+                ApplicationProtocol.HTTP,
+                List.of(),
+                List.of(),
+                Optional.empty(),
+                WEIGHT,
+                ApplicationOptions.NONE,
+                Optional.empty())));
+    }
+
+    UpstreamSpec upstream() {
+        List<EndpointSpec> endpoints = Objects.requireNonNullElse(found, List.<InetSocketAddress>of()).stream()
+                .map(address -> new EndpointSpec(EndpointSpec.STATIC_MEMBER, address, WEIGHT, false))
+                .toList();
+        return new UpstreamSpec(name, BalancePolicy.ROUND_ROBIN, endpoints, connection);
+    }
+
+    /** Whether the name servers do not know the host. */
+    boolean isUnknown() {
+        return List.of().equals(found);
+    }
+
+    @Override
+    public void close() {
+        lookups.close();
+    }
+}

@@ -1,0 +1,55 @@
+package io.scrimplb.app.access.auth;
+
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.proxy.filter.FilteredRequest;
+import io.scrimplb.proxy.filter.ParsedRequest;
+import io.scrimplb.proxy.filter.RequestFilter;
+import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.telemetry.ErrorCause;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** Lets a login judge the requests to its domains, and refuses all others. */
+record LoginFilter(AuthSpec rule, LoginConfig config, Login login) implements RequestFilter {
+
+    /** The status says why. */
+    static final LocalReply UNUSABLE =
+            new LocalReply(503, ErrorCause.LOGIN_UNAVAILABLE, "the application cannot use its login here", 0);
+
+    @Override
+    public @Nullable LocalReply apply(FilteredRequest request) {
+        return covers(config, request) ? login.check(rule, request) : UNUSABLE;
+    }
+
+    @Override
+    public @Nullable LocalReply preview(FilteredRequest request) {
+        if (!covers(config, request)) {
+            return UNUSABLE;
+        }
+        ParsedRequest.of(request).explain(() -> "goes on only if the login " + config.name() + " knows the user");
+        return null;
+    }
+
+    static boolean covers(LoginConfig config, FilteredRequest request) {
+        RequestHead head = ParsedRequest.of(request).head();
+        return config.covers(head.text(head.hostStart, head.hostEnd).toLowerCase(Locale.ROOT));
+    }
+
+    /** A service for forward auth may have rules for paths. */
+    @Override
+    public boolean readsPath() {
+        return config.kind() instanceof LoginConfig.Forward;
+    }
+
+    @Override
+    public Protection protection() {
+        return Protection.ACCESS;
+    }
+
+    @Override
+    public String name() {
+        return rule.name();
+    }
+}

@@ -1,0 +1,77 @@
+package io.scrimplb.app.access.auth;
+
+import io.scrimplb.proxy.spec.RouteSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Leads the {@linkplain Login#ownPaths own paths} of logins to an application whose {@link AuthGuard} answers them. So they work on a host
+ * where the protected application has only some paths, and no other application can claim them.
+ */
+final class LoginRoutes {
+
+    private record Place(String listener, String host) {}
+
+    private LoginRoutes() {}
+
+    /** @param upstreams with their filters bound */
+    static List<RouteSpec> add(List<RouteSpec> routes, List<UpstreamSpec> upstreams) {
+        Map<String, AuthGuard> guards = new HashMap<>();
+        for (UpstreamSpec upstream : upstreams) {
+            if (!upstream.filters().isEmpty()
+                    && upstream.filters().get(0) instanceof AuthGuard guard
+                    && !guard.answering().isEmpty()) {
+                guards.put(upstream.name(), guard);
+            }
+        }
+        if (guards.isEmpty()) {
+            return routes;
+        }
+        List<RouteSpec> added = new ArrayList<>();
+        Map<Place, List<String>> taken = new HashMap<>();
+        // The operator's applications come first, because the filters of an application can change the login's answer.
+        for (boolean ofTenant : List.of(false, true)) {
+            for (RouteSpec route : routes) {
+                AuthGuard guard = guards.get(route.upstream());
+                if (guard != null && guard.spec().ofTenant() == ofTenant) {
+                    List<String> there = taken.computeIfAbsent(place(route), first -> new ArrayList<>());
+                    List<String> free = guard.answering().stream()
+                            .flatMap(login -> login.paths().stream())
+                            .filter(path -> !there.contains(path))
+                            .toList();
+                    there.addAll(free);
+                    copy(route, free, added);
+                }
+            }
+        }
+        List<RouteSpec> all = new ArrayList<>();
+        for (RouteSpec route : routes) {
+            List<String> there = taken.getOrDefault(place(route), List.of());
+            if (route.pathPrefixes().stream().noneMatch(path -> AuthGuard.isWithin(path, there))) {
+                all.add(route);
+            } else {
+                copy(
+                        route,
+                        route.pathPrefixes().stream()
+                                .filter(path -> !AuthGuard.isWithin(path, there))
+                                .toList(),
+                        all);
+            }
+        }
+        all.addAll(added);
+        return all;
+    }
+
+    private static Place place(RouteSpec route) {
+        return new Place(route.listener(), route.host());
+    }
+
+    private static void copy(RouteSpec route, List<String> paths, List<RouteSpec> to) {
+        if (!paths.isEmpty()) {
+            to.add(new RouteSpec(route.listener(), route.host(), paths, route.upstream(), route.plain()));
+        }
+    }
+}

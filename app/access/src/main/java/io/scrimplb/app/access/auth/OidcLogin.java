@@ -1,0 +1,243 @@
+package io.scrimplb.app.access.auth;
+
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.access.auth.oidc.BrowserRequest;
+import io.scrimplb.app.access.auth.oidc.Discovery;
+import io.scrimplb.app.access.auth.oidc.LoginAttempt;
+import io.scrimplb.app.access.auth.oidc.LoginPages;
+import io.scrimplb.app.access.auth.oidc.Provider;
+import io.scrimplb.app.access.auth.oidc.Session;
+import io.scrimplb.app.access.auth.oidc.SessionKeys;
+import io.scrimplb.app.access.auth.oidc.Sessions;
+import io.scrimplb.app.access.auth.oidc.User;
+import io.scrimplb.proxy.filter.FilteredRequest;
+import io.scrimplb.proxy.filter.SuspendedRequest;
+import io.scrimplb.proxy.http.HeaderEdit;
+import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.telemetry.ErrorCause;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A login by OpenID Connect: lets requests with a session pass, sends browsers to the provider, and answers the callback and the logout. */
+final class OidcLogin implements Login {
+
+    /**
+     * Binds attempts to a browser. All its tabs use the cookie that is there. Tabs that begin at the same time make one each, with a random
+     * end of the name, so that none replaces another.
+     */
+    private static final String BROWSER_COOKIE = LoginConfig.OWN_COOKIE + "-";
+
+    /** The random part of the name of such a cookie, with its value. */
+    private static final Pattern BROWSER_ID = Pattern.compile("[\\w-]{8}=[\\w-]{35}");
+
+    private static final int BROWSER_NAME_CHARS = 8;
+    private static final int MAX_BROWSER_COOKIES = 32;
+    private static final Pattern CODE = Pattern.compile("[ -~]+");
+    private static final Pattern ERROR = Pattern.compile("[a-z_]{1,40}");
+    private static final LocalReply NO_SUCH_PAGE =
+            new LocalReply(404, ErrorCause.BAD_REQUEST, "the login has no such page", 0);
+    private static final Logger log = LoggerFactory.getLogger(OidcLogin.class);
+
+    private final LoginConfig.Oidc config;
+    private final Sessions sessions;
+    private final Provider provider;
+    private final String prefix;
+    private final String callback;
+    private final String logout;
+
+    OidcLogin(LoginConfig login, LoginConfig.Oidc config, AuthContext context) {
+        Clock clock = Clock.systemUTC();
+        this.config = config;
+        this.sessions = new Sessions(login, config, context.secrets(), clock);
+        this.provider = new Provider(login.name(), config, context.workers().apply("login-" + login.name()), clock);
+        this.prefix = "/.scrimp/login/" + login.name();
+        this.callback = prefix + "/callback";
+        this.logout = prefix + "/logout";
+        log.info(
+                "login {}: register this redirect URI at {} for each domain that uses it: {}",
+                login.name(),
+                config.issuer(),
+                login.domains().stream()
+                        .map(domain -> "https://" + domain.replace("*", "NAME") + callback)
+                        .collect(Collectors.joining(" ")));
+    }
+
+    @Override
+    public @Nullable LocalReply check(AuthSpec rule, FilteredRequest request) {
+        BrowserRequest browser = new BrowserRequest(request);
+        Sessions.Known known = sessions.of(browser);
+        if (known != null && known.session().user().fits(rule)) {
+            for (int i = 0; i < known.headers().size(); i++) {
+                request.editRequest(known.headers().get(i));
+            }
+            return null;
+        }
+        if (known != null && !known.session().mayLackGroupOf(rule)) {
+            return LoginPages.forbidden(known.session().user(), logout);
+        }
+        SessionKeys keys = sessions.keys();
+        if (keys == null) {
+            return UNAVAILABLE;
+        }
+        return browser.navigates()
+                ? await(
+                        request,
+                        provider.discovery(),
+                        (later, found) -> found == null ? UNAVAILABLE : begin(rule, later, found, keys))
+                : LoginPages.NO_SESSION;
+    }
+
+    private LocalReply begin(AuthSpec rule, BrowserRequest browser, Discovery found, SessionKeys keys) {
+        String id = browser.cookies(BROWSER_COOKIE, MAX_BROWSER_COOKIES).stream()
+                .filter(BROWSER_ID.asMatchPredicate())
+                .findFirst()
+                .orElseGet(() -> new StringBuilder(LoginAttempt.randomText())
+                        .insert(BROWSER_NAME_CHARS, '=')
+                        .toString());
+        LoginAttempt attempt = LoginAttempt.begin(browser.origin(), browser.target(), rule.groups(), sessions.now());
+        String state = id.substring(0, BROWSER_NAME_CHARS) + keys.seal(attempt, browser.site(), id);
+        return LoginPages.redirect(302, found.loginUrl(config, attempt, attempt.origin() + callback, state))
+                .withHeader(
+                        "Set-Cookie",
+                        browser.setCookie(
+                                BROWSER_COOKIE + id.substring(0, BROWSER_NAME_CHARS),
+                                id.substring(BROWSER_NAME_CHARS + 1),
+                                LoginAttempt.LIFETIME));
+    }
+
+    @Override
+    public List<String> ownPaths() {
+        return List.of(prefix);
+    }
+
+    @Override
+    public @Nullable LocalReply answer(FilteredRequest request) {
+        BrowserRequest browser = new BrowserRequest(request);
+        SessionKeys keys = sessions.keys();
+        if (keys == null) {
+            return UNAVAILABLE;
+        }
+        if (browser.path().equals(logout)) {
+            return logOut(request, browser);
+        }
+        return browser.path().equals(callback) && browser.methodIs("GET")
+                ? finish(request, browser, keys)
+                : NO_SUCH_PAGE;
+    }
+
+    private @Nullable LocalReply finish(FilteredRequest request, BrowserRequest browser, SessionKeys keys) {
+        Map<String, String> response = browser.parameters();
+        LoginAttempt attempt = attempt(response.getOrDefault("state", ""), browser, keys);
+        if (attempt == null) {
+            return LoginPages.failed(
+                    "It took too long, began in another browser, or your browser refuses cookies.", "/");
+        }
+        if (response.containsKey("error")
+                || !CODE.matcher(response.getOrDefault("code", "")).matches()) {
+            String error = response.getOrDefault("error", "");
+            return LoginPages.failed(
+                    "The provider has refused it" + (ERROR.matcher(error).matches() ? ": " + error : "") + ".",
+                    attempt.page());
+        }
+        return await(
+                request,
+                provider.redeem(attempt, attempt.origin() + callback, response, request.client()),
+                (later, user) -> {
+                    if (user == null) {
+                        return UNAVAILABLE;
+                    }
+                    return user.map(found -> logIn(found, attempt, later, keys))
+                            .orElseGet(() -> LoginPages.failed(
+                                    "The provider has not confirmed it. It may be finished already.", attempt.page()));
+                });
+    }
+
+    /** The state begins with the name of its cookie, so that a stranger cannot have it decrypted once for each of many cookies. */
+    private @Nullable LoginAttempt attempt(String state, BrowserRequest browser, SessionKeys keys) {
+        if (state.length() <= BROWSER_NAME_CHARS) {
+            return null;
+        }
+        String name = state.substring(0, BROWSER_NAME_CHARS) + "=";
+        return browser.cookies(BROWSER_COOKIE + name, 1).stream()
+                .findFirst()
+                .map(value -> keys.attempt(state.substring(BROWSER_NAME_CHARS), browser.site(), name + value))
+                .filter(attempt -> sessions.now() - attempt.created() < LoginAttempt.LIFETIME.toSeconds())
+                .orElse(null);
+    }
+
+    private LocalReply logIn(User user, LoginAttempt attempt, BrowserRequest browser, SessionKeys keys) {
+        Sessions.Known earlier = sessions.of(browser);
+        Session session = Session.of(user, attempt, earlier == null ? null : earlier.session(), sessions.now());
+        return LoginPages.redirect(302, attempt.page())
+                .withHeader(
+                        "Set-Cookie",
+                        browser.setCookie(
+                                sessions.cookieName(), keys.seal(session, browser.site()), config.sessionTime()));
+    }
+
+    /** Only a form of the same origin logs out. Anything else gets that form, so other sites cannot log a user out. */
+    private @Nullable LocalReply logOut(FilteredRequest request, BrowserRequest browser) {
+        if (!browser.methodIs("POST") || browser.isCrossOrigin()) {
+            Sessions.Known known = sessions.of(browser);
+            return unchanged(
+                    request,
+                    known == null
+                            ? LoginPages.loggedOut()
+                            : LoginPages.loggedIn(known.session().user(), logout));
+        }
+        return await(
+                request,
+                provider.discovery(),
+                (later, found) -> Optional.ofNullable(found)
+                        .flatMap(there -> there.logoutUrl(config))
+                        .map(url -> LoginPages.redirect(303, url))
+                        .orElseGet(LoginPages::loggedOut)
+                        .withHeader("Set-Cookie", later.setCookie(sessions.cookieName(), "", Duration.ZERO)));
+    }
+
+    /** Makes a reply on the event loop. */
+    private interface Continuation<T> {
+        /** @param result null if the provider has failed */
+        LocalReply reply(BrowserRequest browser, @Nullable T result);
+    }
+
+    /** Suspends the request until the provider has answered. */
+    private static <T> @Nullable LocalReply await(
+            FilteredRequest request, CompletableFuture<T> pending, Continuation<T> then) {
+        SuspendedRequest waiting = request.suspend(() -> {});
+        var unused = pending.whenComplete((result, failure) ->
+                waiting.resume(resumed -> unchanged(resumed, then.reply(new BrowserRequest(resumed), result))));
+        return null;
+    }
+
+    /** Undoes what the application's filters do to the headers of a reply. They could drop its cookie, cache it, or lead a code elsewhere. */
+    private static LocalReply unchanged(FilteredRequest request, LocalReply reply) {
+        request.addStage(response ->
+                reply.headers().forEach(header -> response.edit(HeaderEdit.set(header.name(), header.value()))));
+        return reply;
+    }
+
+    @Override
+    public List<String> problems() {
+        return sessions.keys() != null
+                ? provider.problems()
+                : List.of(
+                        "has no key for its sessions, so clients get 503: give the cluster a secret, or set a client-secret of at least "
+                                + SessionKeys.MIN_CLIENT_SECRET_CHARS + " characters");
+    }
+
+    @Override
+    public void close() {
+        provider.close();
+    }
+}

@@ -1,0 +1,290 @@
+package io.scrimplb.app.access.auth;
+
+import io.scrimplb.app.core.metrics.Metrics.Descriptor;
+import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.schema.ConfigNames;
+import io.scrimplb.app.access.auth.Passwords.Verdict;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.proxy.transport.ClientAddresses;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Hashes the passwords of all applications on one worker, which uses a quarter of one processor at most. Remembers right passwords.
+ * Thread-safe. A request with a known password takes no lock; others take one that nobody holds for more than microseconds.
+ */
+public final class PasswordChecks implements AutoCloseable {
+    public static final Descriptor PASSWORD_CHECKS = new Descriptor(
+            "scrimp_password_checks_total",
+            "Passwords that were not remembered: hashed and right or wrong, or refused because too many wait.");
+
+
+    /** The worker earns a nanosecond of hashing in so many. */
+    private static final int SHARE = 4;
+
+    /** Hashing time that it can save up, so that people who log in at the same time don't wait. */
+    private static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** A hash seems to take longer if the process is paused meanwhile. The rest after it must not outlast those who wait. */
+    private static final long MAX_CHARGE_NANOS = MAX_WAIT_NANOS / SHARE;
+
+    /** Right passwords that are remembered for the operator, and for each tenant; about 70 bytes each. */
+    private static final int MAX_KNOWN = 8192;
+
+    private static final int MAX_KNOWN_OF_TENANT = 1024;
+
+    /** New hashes that may wait. Only operators ask for them. */
+    static final int MAX_NEW_HASHES = 8;
+
+    /**
+     * A keyed hash of everything that an attempt depends on. It includes the client, or anybody could try passwords against the remembered
+     * ones as fast as the network allows.
+     */
+    record Fingerprint(long high, long low) {}
+
+    /**
+     * One password of one client.
+     *
+     * @param hash for an unknown user that of another one, so that the check takes as long
+     */
+    record Guess(
+            AuthSpec rule,
+            InetAddress client,
+            BasicCredentials credentials,
+            String hash,
+            boolean userExists,
+            Fingerprint fingerprint) {
+
+        String tenant() {
+            return rule.scope().tenant();
+        }
+
+        long network() {
+            return ClientAddresses.clientKey(client);
+        }
+
+        @Override
+        public String toString() {
+            return "a password from " + client;
+        }
+    }
+
+    /** A guess, and the requests that wait for its verdict. */
+    private static final class Attempt {
+        private final Guess guess;
+        private final long sinceNanos;
+        private final Set<Consumer<Verdict>> listeners = new HashSet<>();
+
+        Attempt(Guess guess, long sinceNanos) {
+            this.guess = guess;
+            this.sinceNanos = sinceNanos;
+        }
+    }
+
+    private final AuthContext context;
+    private final Worker worker;
+    private final LongSupplier nanoTime;
+    private final BiPredicate<byte[], String> matches;
+    private final Map<Verdict, LongAdder> counts = new EnumMap<>(Verdict.class);
+    private final byte[] key = new byte[16];
+
+    /** By tenant, so that none can displace the users of another. */
+    private final Map<String, Set<Fingerprint>> known = new ConcurrentHashMap<>();
+
+    // Guarded by this.
+    private final PasswordQueue<Attempt> queue = new PasswordQueue<>();
+    private final Map<List<Object>, Attempt> undecided = new HashMap<>();
+    private boolean planned;
+
+    private final AtomicInteger newHashes = new AtomicInteger();
+
+    // Only for the worker.
+    private long creditNanos = BURST_NANOS;
+    private long creditedNanos;
+
+    /** @param matches whether a password has a hash */
+    PasswordChecks(AuthContext context, LongSupplier nanoTime, BiPredicate<byte[], String> matches) {
+        this.context = context;
+        this.worker = context.workers().apply("passwords");
+        this.nanoTime = nanoTime;
+        this.matches = matches;
+        this.creditedNanos = nanoTime.getAsLong();
+        new SecureRandom().nextBytes(key);
+        for (Verdict verdict : Verdict.values()) {
+            counts.put(
+                    verdict, context.metrics().counter(PASSWORD_CHECKS, "result", ConfigNames.of(verdict)));
+        }
+    }
+
+    /** @param fixed what identifies the user and the hash. The first byte of the password must not look like a part of it */
+    Fingerprint fingerprint(InetAddress client, byte[] fixed, byte[] password) {
+        byte[] head = ByteBuffer.allocate(Long.BYTES + Integer.BYTES)
+                .putLong(ClientAddresses.network(client))
+                .putInt(fixed.length)
+                .array();
+        ByteBuffer result = ByteBuffer.wrap(JdkCrypto.sha256(key, head, fixed, password));
+        return new Fingerprint(result.getLong(), result.getLong());
+    }
+
+    /** Whether this client has given this password before, and it was right. */
+    boolean isKnown(String tenant, Fingerprint fingerprint) {
+        Set<Fingerprint> ofTenant = known.get(tenant);
+        return ofTenant != null && ofTenant.contains(fingerprint);
+    }
+
+    /** Forgets the passwords of all other tenants. */
+    void retain(Set<String> tenants) {
+        known.keySet().retainAll(tenants);
+    }
+
+    /**
+     * Checks a password. Equal guesses at the same time share one check.
+     *
+     * @param listener gets the verdict on any thread, also before this returns; must not block
+     */
+    synchronized void check(Guess guess, Consumer<Verdict> listener) {
+        Attempt equal = undecided.get(id(guess));
+        if (equal != null) {
+            equal.listeners.add(listener);
+            return;
+        }
+        if (isKnown(guess.tenant(), guess.fingerprint())) {
+            listener.accept(Verdict.RIGHT);
+            return;
+        }
+        Attempt attempt = new Attempt(guess, nanoTime.getAsLong());
+        attempt.listeners.add(listener);
+        if (!queue.admits(guess.tenant(), guess.network())) {
+            decide(attempt, Verdict.TOO_MANY);
+            return;
+        }
+        undecided.put(id(guess), attempt);
+        Attempt displaced = queue.add(guess.tenant(), guess.network(), attempt);
+        if (displaced != null) {
+            decide(displaced, Verdict.BUSY);
+        }
+        if (!planned) {
+            planned = true;
+            worker.execute(this::hashNext);
+        }
+    }
+
+    /** Forgets a listener whose client has gone. The attempt keeps its place, and still counts if it is wrong. */
+    synchronized void abandon(Guess guess, Consumer<Verdict> listener) {
+        Attempt attempt = undecided.get(id(guess));
+        if (attempt != null) {
+            attempt.listeners.remove(listener);
+        }
+    }
+
+    private static List<Object> id(Guess guess) {
+        return List.of(guess.tenant(), guess.fingerprint());
+    }
+
+    /** Makes the hash of a new password, within the same share of the processor. Empty if too many wait. */
+    CompletableFuture<Optional<String>> hash(byte[] password) {
+        if (newHashes.incrementAndGet() > MAX_NEW_HASHES) {
+            newHashes.decrementAndGet();
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        CompletableFuture<Optional<String>> made = new CompletableFuture<>();
+        worker.execute(() -> {
+            earnCredit();
+            worker.after(Duration.ofNanos(-creditNanos * SHARE), () -> {
+                long start = earnCredit();
+                newHashes.decrementAndGet();
+                String hash = Bcrypt.hash(password);
+                creditNanos -= Math.min(nanoTime.getAsLong() - start, MAX_CHARGE_NANOS);
+                made.complete(Optional.of(hash));
+            });
+        });
+        return made;
+    }
+
+    /** Returns the present time. */
+    private long earnCredit() {
+        long now = nanoTime.getAsLong();
+        creditNanos = Math.min(BURST_NANOS, creditNanos + (now - creditedNanos) / SHARE);
+        creditedNanos = now;
+        return now;
+    }
+
+    private void hashNext() {
+        long start = earnCredit();
+        Attempt attempt = take(start);
+        if (attempt == null) {
+            return;
+        }
+        Guess guess = attempt.guess;
+        boolean right = false;
+        try {
+            right = matches.test(guess.credentials().password(), guess.hash()) && guess.userExists();
+        } finally {
+            long took = nanoTime.getAsLong() - start;
+            long charged = Math.min(took, MAX_CHARGE_NANOS);
+            creditNanos -= charged;
+            worker.after(Duration.ofNanos(-creditNanos * SHARE - took), this::hashNext);
+            finish(attempt, right, charged);
+        }
+    }
+
+    private synchronized @Nullable Attempt take(long nowNanos) {
+        queue.remove(one -> nowNanos - one.sinceNanos > MAX_WAIT_NANOS).forEach(late -> decide(late, Verdict.BUSY));
+        Attempt next = queue.next();
+        planned = next != null;
+        return next;
+    }
+
+    private synchronized void finish(Attempt attempt, boolean right, long tookNanos) {
+        Guess guess = attempt.guess;
+        queue.done(guess.tenant(), guess.network(), tookNanos, right);
+        if (right) {
+            Set<Fingerprint> ofTenant = known.computeIfAbsent(guess.tenant(), first -> ConcurrentHashMap.newKeySet());
+            if (ofTenant.size() >= (guess.tenant().isEmpty() ? MAX_KNOWN : MAX_KNOWN_OF_TENANT)) {
+                ofTenant.stream()
+                        .skip(ThreadLocalRandom.current().nextInt(ofTenant.size()))
+                        .findFirst()
+                        .ifPresent(ofTenant::remove);
+            }
+            ofTenant.add(guess.fingerprint());
+        }
+        decide(attempt, right ? Verdict.RIGHT : Verdict.WRONG);
+    }
+
+    private void decide(Attempt attempt, Verdict verdict) {
+        undecided.remove(id(attempt.guess));
+        Objects.requireNonNull(counts.get(verdict)).increment();
+        attempt.listeners.forEach(listener -> listener.accept(verdict));
+        if (verdict == Verdict.WRONG || verdict == Verdict.TOO_MANY) {
+            context.failed(attempt.guess.rule(), attempt.guess.client());
+        }
+    }
+
+    @Override
+    public void close() {
+        worker.close();
+    }
+}

@@ -1,0 +1,139 @@
+package io.scrimplb.app.access.auth;
+
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.proxy.filter.FilteredRequest;
+import io.scrimplb.proxy.filter.ParsedRequest;
+import io.scrimplb.proxy.filter.RequestFilter;
+import io.scrimplb.proxy.filter.SuspendedRequest;
+import io.scrimplb.proxy.http.HeaderEdit;
+import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.telemetry.ErrorCause;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Asks for a name and a password (RFC 7617). The application gets the name, and never the password. */
+final class PasswordFilter implements RequestFilter {
+
+    private static final LocalReply UNAUTHORIZED = new LocalReply(
+                    401, ErrorCause.UNAUTHORIZED, "this page needs a name and a password", 0)
+            .withHeader("WWW-Authenticate", "Basic realm=\"restricted\", charset=\"UTF-8\"");
+
+    private static final LocalReply TOO_MANY =
+            new LocalReply(429, ErrorCause.RATE_LIMIT, "too many passwords were tried - please try again soon", 5);
+
+    /** @param identity its name and hash, for the fingerprint */
+    private record User(String hash, byte[] identity, HeaderEdit header) {}
+
+    private final AuthSpec rule;
+    private final PasswordChecks checks;
+    private final Map<String, User> users = new HashMap<>();
+    private final List<String> hashes;
+
+    PasswordFilter(AuthSpec rule, PasswordChecks checks) {
+        this.rule = rule;
+        this.checks = checks;
+        this.hashes = rule.users().values().stream().sorted().toList();
+        rule.users().forEach((name, hash) -> {
+            String inUtf8 = new String(name.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
+            users.put(name, new User(hash, identity(name, hash), HeaderEdit.set(AuthSpec.USER_HEADER, inUtf8)));
+        });
+    }
+
+    private static byte[] identity(String name, String hash) {
+        return (name + ':' + hash).getBytes(StandardCharsets.UTF_8);
+    }
+
+    @Override
+    public @Nullable LocalReply apply(FilteredRequest request) {
+        BasicCredentials sent = credentials(request);
+        if (sent == null) {
+            return UNAUTHORIZED;
+        }
+        User user = users.get(sent.user());
+        PasswordChecks.Guess guess = guess(sent, request.client());
+        if (user != null && checks.isKnown(rule.scope().tenant(), guess.fingerprint())) {
+            return pass(user, request);
+        }
+        new Waiting(guess, user, request).begin();
+        return null;
+    }
+
+    PasswordChecks.Guess guess(BasicCredentials sent, InetAddress client) {
+        User user = users.get(sent.user());
+        PasswordChecks.Fingerprint fingerprint =
+                checks.fingerprint(client, user == null ? identity(sent.user(), "") : user.identity, sent.password());
+        String hash = user == null ? standIn(sent.user()) : user.hash;
+        return new PasswordChecks.Guess(rule, client, sent, hash, user != null, fingerprint);
+    }
+
+    /** The same name always gets the same hash, and so the same cost. An attacker cannot tell which. */
+    private String standIn(String name) {
+        long choice = checks.fingerprint(InetAddress.getLoopbackAddress(), identity(name, ""), new byte[0])
+                .low();
+        return hashes.get(Math.floorMod(choice, hashes.size()));
+    }
+
+    private static @Nullable BasicCredentials credentials(FilteredRequest request) {
+        List<String> values = ParsedRequest.of(request).head().values(BasicCredentials.HEADER);
+        return values.size() == 1 ? BasicCredentials.parse(values.get(0)) : null;
+    }
+
+    private static @Nullable LocalReply pass(User user, FilteredRequest request) {
+        request.editRequest(AuthGuard.NO_PASSWORD);
+        request.editRequest(user.header);
+        return null;
+    }
+
+    /** A request that waits for its verdict. */
+    private final class Waiting implements Consumer<Passwords.Verdict> {
+        private final PasswordChecks.Guess guess;
+        private final @Nullable User user;
+        private final SuspendedRequest suspended;
+
+        Waiting(PasswordChecks.Guess guess, @Nullable User user, FilteredRequest request) {
+            this.guess = guess;
+            this.user = user;
+            this.suspended = request.suspend(() -> checks.abandon(guess, this));
+        }
+
+        void begin() {
+            checks.check(guess, this);
+        }
+
+        @Override
+        public void accept(Passwords.Verdict verdict) {
+            suspended.resume(request -> switch (verdict) {
+                case RIGHT -> pass(Objects.requireNonNull(user), request);
+                case WRONG -> UNAUTHORIZED;
+                case TOO_MANY -> TOO_MANY;
+                case BUSY -> Login.UNAVAILABLE;
+            });
+        }
+    }
+
+    /** Checks nothing, or those who may ask could try passwords. */
+    @Override
+    public @Nullable LocalReply preview(FilteredRequest request) {
+        if (credentials(request) == null) {
+            return UNAUTHORIZED;
+        }
+        ParsedRequest.of(request).explain(() -> "goes on only if the password is right, which is not checked here");
+        return null;
+    }
+
+    @Override
+    public Protection protection() {
+        return Protection.ACCESS;
+    }
+
+    @Override
+    public String name() {
+        return rule.name();
+    }
+}

@@ -1,0 +1,149 @@
+package io.scrimplb.app.access.auth.oidc;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.proxy.http.MessageExcerpt;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a provider says about itself (OpenID Connect Discovery, 3).
+ *
+ * @param scopes empty if it does not list them
+ * @param postsSecret whether the client secret goes into the form, because the provider does not take it in a header
+ * @param sendsIssuer whether it names itself when it sends the browser back (RFC 9207)
+ */
+public record Discovery(
+        String issuer,
+        URI authorization,
+        URI token,
+        URI keys,
+        Optional<URI> userinfo,
+        Optional<URI> endSession,
+        List<String> scopes,
+        boolean postsSecret,
+        boolean sendsIssuer) {
+
+    static URI location(URI issuer) {
+        return URI.create(withoutSlash(issuer.toString()) + "/.well-known/openid-configuration");
+    }
+
+    static Discovery of(JsonNode document, URI configured) throws IOException {
+        String issuer = document.path("issuer").asText();
+        if (!withoutSlash(issuer).equals(withoutSlash(configured.toString()))) {
+            throw new IOException("it calls itself \"" + MessageExcerpt.ofText(issuer) + "\"; make issuer the same");
+        }
+        List<String> methods = texts(document.path("token_endpoint_auth_methods_supported"));
+        return new Discovery(
+                issuer,
+                url(document, "authorization_endpoint", configured),
+                url(document, "token_endpoint", configured),
+                url(document, "jwks_uri", configured),
+                optionalUrl(document, "userinfo_endpoint", configured),
+                optionalUrl(document, "end_session_endpoint", configured),
+                texts(document.path("scopes_supported")),
+                methods.contains("client_secret_post") && !methods.contains("client_secret_basic"),
+                document.path("authorization_response_iss_parameter_supported").asBoolean());
+    }
+
+    private static String withoutSlash(String url) {
+        return url.replaceFirst("/$", "");
+    }
+
+    private static List<String> texts(JsonNode array) {
+        List<String> all = new ArrayList<>();
+        array.forEach(one -> all.add(one.asText()));
+        return List.copyOf(all);
+    }
+
+    private static Optional<URI> optionalUrl(JsonNode document, String name, URI issuer) throws IOException {
+        return document.path(name).asText("").isEmpty() ? Optional.empty() : Optional.of(url(document, name, issuer));
+    }
+
+    /** A provider elsewhere must not make the load balancer call ports of its own machine in clear text. */
+    private static URI url(JsonNode document, String name, URI issuer) throws IOException {
+        try {
+            URI url = new URI(new URI(document.path(name).asText()).toASCIIString());
+            boolean local = "http".equals(url.getScheme())
+                    && LoginConfig.Oidc.isLoopback(url)
+                    && LoginConfig.Oidc.isLoopback(issuer);
+            if (url.getHost() != null && url.getRawFragment() == null && (local || "https".equals(url.getScheme()))) {
+                return url;
+            }
+        } catch (URISyntaxException bad) {
+            // Reported below.
+        }
+        throw new IOException("its " + name + " is not a URL with https; check the public address in its settings");
+    }
+
+    /** Where the browser logs in. */
+    public String loginUrl(LoginConfig.Oidc config, LoginAttempt attempt, String redirectUri, String state) {
+        Set<String> wanted = new LinkedHashSet<>(List.of("openid"));
+        wanted.addAll(config.scopes());
+        if (config.scopes().isEmpty()) {
+            // Providers refuse a scope that they do not know.
+            wanted.addAll(
+                    scopes.isEmpty()
+                            ? List.of("email", "profile")
+                            : Stream.of("email", "profile", "groups")
+                                    .filter(scopes::contains)
+                                    .toList());
+        }
+        return with(
+                authorization,
+                Map.of(
+                        "response_type",
+                        "code",
+                        "client_id",
+                        config.clientId(),
+                        "redirect_uri",
+                        redirectUri,
+                        "scope",
+                        String.join(" ", wanted),
+                        "state",
+                        state,
+                        "nonce",
+                        attempt.nonce(),
+                        "code_challenge",
+                        attempt.challenge(),
+                        "code_challenge_method",
+                        "S256"));
+    }
+
+    /** Where the browser logs out; empty if the provider has no such page. */
+    public Optional<String> logoutUrl(LoginConfig.Oidc config) {
+        return endSession.map(url -> with(url, Map.of("client_id", config.clientId())));
+    }
+
+    /** Whether the browser comes back from this provider, and not from another one (RFC 9207, 2.4). */
+    boolean hasSent(@Nullable String namedIssuer) {
+        return namedIssuer == null ? !sendsIssuer : namedIssuer.equals(issuer);
+    }
+
+    private static String with(URI url, Map<String, String> parameters) {
+        return url + (url.getRawQuery() == null ? "?" : "&") + form(parameters);
+    }
+
+    static String form(Map<String, String> parameters) {
+        StringJoiner all = new StringJoiner("&");
+        new TreeMap<>(parameters).forEach((name, value) -> all.add(name + "=" + encoded(value)));
+        return all.toString();
+    }
+
+    static String encoded(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+    }
+}

@@ -1,0 +1,124 @@
+package io.scrimplb.app.access.auth.oidc;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.jose4j.jwa.AlgorithmConstraints;
+import org.jose4j.jwk.JsonWebKey;
+import org.jose4j.jwk.JsonWebKeySet;
+import org.jose4j.jwt.NumericDate;
+import org.jose4j.jwt.consumer.ErrorCodes;
+import org.jose4j.jwt.consumer.InvalidJwtException;
+import org.jose4j.jwt.consumer.JwtConsumerBuilder;
+import org.jose4j.keys.resolvers.JwksVerificationKeyResolver;
+import org.jose4j.lang.JoseException;
+
+/** Validates ID tokens with the provider's public keys (OpenID Connect Core, 3.1.3.7). Blocks; not thread-safe. */
+final class IdTokenValidator {
+
+    /** Neither {@code none} nor HMAC, for which a public key could be taken as the secret. */
+    private static final String[] ALGORITHMS = {
+        "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA"
+    };
+
+    private static final int CLOCK_SKEW_SECONDS = 120;
+
+    /** A key that the provider has withdrawn counts for so long at most. */
+    private static final Duration KEYS_LIFETIME = Duration.ofMinutes(10);
+
+    /** Least time between two fetches for a key that is not known. */
+    private static final Duration REFETCH_PAUSE = Duration.ofSeconds(10);
+
+    /** Fetches the provider's key set. */
+    interface KeySource {
+        JsonNode fetch() throws IOException;
+    }
+
+    private final String clientId;
+    private final Clock clock;
+    private final JsonTrees json = new JsonTrees();
+    private List<JsonWebKey> keys = List.of();
+    private Instant fetched = Instant.EPOCH;
+    private Instant refetched = Instant.EPOCH;
+
+    IdTokenValidator(String clientId, Clock clock) {
+        this.clientId = clientId;
+        this.clock = clock;
+    }
+
+    /**
+     * Returns the claims of a valid token. The caller checks the nonce.
+     *
+     * @throws IOException if it is not valid. The message has no part of the token
+     */
+    JsonNode claims(String token, String issuer, KeySource source) throws IOException {
+        if (isOver(fetched, KEYS_LIFETIME)) {
+            fetch(source);
+        } else if (!isSigned(token) && isOver(refetched, REFETCH_PAUSE)) {
+            refetched = clock.instant();
+            fetch(source);
+        }
+        if (!isSigned(token)) {
+            throw new IOException(
+                    "its ID token is not signed with one of its public keys; let it sign with RS256 or ES256");
+        }
+        JsonNode claims;
+        try {
+            claims = json.readTree(signed().setExpectedIssuer(issuer)
+                    .setExpectedAudience(clientId)
+                    .setRequireSubject()
+                    .setRequireExpirationTime()
+                    .setRequireIssuedAt()
+                    .setEvaluationTime(NumericDate.fromMilliseconds(clock.millis()))
+                    .setAllowedClockSkewInSeconds(CLOCK_SKEW_SECONDS)
+                    .build()
+                    .processToClaims(token)
+                    .toJson());
+        } catch (InvalidJwtException invalid) {
+            // Its message quotes the token.
+            throw new IOException(
+                    invalid.hasExpired() || invalid.hasErrorCode(ErrorCodes.NOT_YET_VALID)
+                            ? "its ID token is not valid at this time; check the clocks of both machines"
+                            : "its ID token is of another issuer, is for another client, or lacks a claim; check issuer and client-id");
+        }
+        if ((claims.has("azp") || claims.path("aud").size() > 1)
+                && !claims.path("azp").asText().equals(clientId)) {
+            throw new IOException("its ID token was issued to another client; check client-id");
+        }
+        return claims;
+    }
+
+    private boolean isOver(Instant start, Duration time) {
+        return Duration.between(start, clock.instant()).abs().compareTo(time) >= 0;
+    }
+
+    private void fetch(KeySource source) throws IOException {
+        try {
+            keys = new JsonWebKeySet(json.text(source.fetch())).getJsonWebKeys();
+            fetched = clock.instant();
+        } catch (JoseException | ClassCastException bad) {
+            throw new IOException("its jwks_uri has no set of keys", bad);
+        }
+    }
+
+    private boolean isSigned(String token) {
+        try {
+            signed().setSkipAllValidators().build().process(token);
+            return true;
+        } catch (InvalidJwtException notSigned) {
+            return false;
+        }
+    }
+
+    private JwtConsumerBuilder signed() {
+        JwksVerificationKeyResolver resolver = new JwksVerificationKeyResolver(keys);
+        resolver.setDisambiguateWithVerifySignature(true);
+        return new JwtConsumerBuilder()
+                .setJwsAlgorithmConstraints(AlgorithmConstraints.ConstraintType.PERMIT, ALGORITHMS)
+                .setVerificationKeyResolver(resolver);
+    }
+}

@@ -1,0 +1,94 @@
+package io.scrimplb.app.access.auth.oidc;
+
+import io.scrimplb.app.core.certificates.JdkCrypto;
+import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A login that has begun. It travels through the provider in the parameter {@code state}, encrypted for one browser.
+ *
+ * @param verifier the secret of PKCE (RFC 7636)
+ * @param created seconds since 1970
+ * @param origin scheme, host and port that the browser has asked
+ * @param target the path and query to return to; begins with a slash
+ * @param groups hash codes of the groups that the rule names; see {@link Session}
+ */
+public record LoginAttempt(String verifier, long created, String origin, String target, List<Integer> groups) {
+
+    /** Time for a user to log in at the provider. */
+    public static final Duration LIFETIME = Duration.ofHours(1);
+
+    /** Providers limit the length of their URLs. */
+    private static final int MAX_TARGET_CHARS = 1200;
+
+    private static final SecureRandom RANDOM = new SecureRandom();
+    static final Base64.Encoder BASE64 = Base64.getUrlEncoder().withoutPadding();
+
+    public LoginAttempt {
+        groups = List.copyOf(groups);
+    }
+
+    /** A target that is too long loses its query, or else its path too. */
+    public static LoginAttempt begin(String origin, String target, List<String> groups, long now) {
+        String kept = target.length() <= MAX_TARGET_CHARS ? target : target.split("\\?", 2)[0];
+        boolean usable = kept.startsWith("/") && kept.length() <= MAX_TARGET_CHARS;
+        return new LoginAttempt(randomText(), now, origin, usable ? kept : "/", hashes(groups));
+    }
+
+    /** 256 random bits in 43 characters. */
+    public static String randomText() {
+        return BASE64.encodeToString(randomBytes(32));
+    }
+
+    static byte[] randomBytes(int count) {
+        byte[] bytes = new byte[count];
+        RANDOM.nextBytes(bytes);
+        return bytes;
+    }
+
+    static List<Integer> hashes(List<String> groups) {
+        return groups.stream().map(String::hashCode).toList();
+    }
+
+    /** The host comes first, so no target can lead to another one. */
+    public String page() {
+        return origin + target;
+    }
+
+    String challenge() {
+        return digest(verifier);
+    }
+
+    String nonce() {
+        return digest("nonce " + verifier);
+    }
+
+    private static String digest(String text) {
+        return BASE64.encodeToString(JdkCrypto.sha256(text.getBytes(StandardCharsets.US_ASCII)));
+    }
+
+    String encode() {
+        return Stream.concat(
+                        Stream.of(verifier, Long.toString(created), origin, target),
+                        groups.stream().map(hash -> Integer.toString(hash, Character.MAX_RADIX)))
+                .collect(Collectors.joining("\n"));
+    }
+
+    static LoginAttempt decode(String text) {
+        List<String> lines = List.of(text.split("\n", -1));
+        return new LoginAttempt(
+                lines.get(0),
+                Long.parseLong(lines.get(1)),
+                lines.get(2),
+                lines.get(3),
+                lines.stream()
+                        .skip(4)
+                        .map(hash -> Integer.parseInt(hash, Character.MAX_RADIX))
+                        .toList());
+    }
+}

@@ -1,0 +1,214 @@
+package io.scrimplb.app.access.auth.oidc;
+
+import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.proxy.http.MessageExcerpt;
+import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.seed.io.Backoff;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A provider of OpenID Connect, as event loops use it. All requests to it run on one worker, and the number of those that wait is limited.
+ * It is also asked regularly, so that the status tells when it is away. Thread-safe; no method blocks.
+ */
+public final class Provider implements AutoCloseable {
+
+    /**
+     * Codes that wait for the worker, in all and of one client. Anybody can send wrong ones, so three quarters of the places are only for
+     * clients that have none.
+     */
+    static final int MAX_WAITING = 128;
+
+    static final int MAX_WAITING_OF_CLIENT = 16;
+
+    /** Requests that wait for one discovery. */
+    private static final int MAX_WAITING_FOR_DISCOVERY = 256;
+
+    /** A code that has waited for so long is dropped, so that a provider that hangs lets no queue grow old. */
+    private static final Duration MAX_WAIT = Duration.ofSeconds(20);
+
+    /** After this time the next login asks again, so that no browser is sent to a provider that is away. */
+    static final Duration FRESH = Duration.ofSeconds(2);
+
+    private static final Duration CHECK_PAUSE = Duration.ofMinutes(1);
+    private static final Backoff RETRY = Backoff.ofMillis(1_000, 15_000);
+    private static final Logger log = LoggerFactory.getLogger(Provider.class);
+
+    private final String login;
+    private final LoginConfig.Oidc config;
+    private final Worker worker;
+    private final Clock clock;
+    private final AtomicReference<CompletableFuture<Discovery>> discovery =
+            new AtomicReference<>(CompletableFuture.failedFuture(new IOException()));
+    private final Queue<Long> waiting = new ConcurrentLinkedQueue<>();
+    private volatile Instant discovered = Instant.EPOCH;
+    private volatile boolean closed;
+
+    /** Why the last discovery has failed, and the last login; empty if it has not. */
+    private volatile String outage = "";
+
+    private volatile String fault = "";
+    private volatile Instant faultTime = Instant.EPOCH;
+
+    // Only the worker uses these.
+    private @Nullable ProviderClient client;
+    private int failures;
+
+    /** Begins to check the provider. Closes the worker in the end. */
+    public Provider(String login, LoginConfig.Oidc config, Worker worker, Clock clock) {
+        this.login = login;
+        this.config = config;
+        this.worker = worker;
+        this.clock = clock;
+        worker.execute(this::check);
+    }
+
+    private void check() {
+        var unused = discovery()
+                .whenComplete((found, failure) -> worker.execute(() -> {
+                    failures = failure == null ? 0 : failures + 1;
+                    worker.after(failure == null ? CHECK_PAUSE : RETRY.after(failures), this::check);
+                }));
+    }
+
+    /** What the provider has just said about itself. Fails if it is away. */
+    public CompletableFuture<Discovery> discovery() {
+        CompletableFuture<Discovery> last = Objects.requireNonNull(discovery.get());
+        if (closed || last.getNumberOfDependents() >= MAX_WAITING_FOR_DISCOVERY) {
+            return overloaded();
+        }
+        if (last.isDone() && isOver(discovered, FRESH)) {
+            CompletableFuture<Discovery> next = new CompletableFuture<>();
+            if (discovery.compareAndSet(last, next)) {
+                var unused = worker.submit(this::discover).whenComplete((found, failure) -> {
+                    if (failure == null) {
+                        next.complete(found);
+                    } else {
+                        next.completeExceptionally(failure);
+                    }
+                });
+            }
+        }
+        return Objects.requireNonNull(discovery.get());
+    }
+
+    private Discovery discover() throws IOException {
+        try {
+            Discovery found = client().discover();
+            if (!outage.isEmpty()) {
+                log.info("login {}: the provider {} answers again", login, config.issuer());
+            }
+            outage = "";
+            return found;
+        } catch (IOException | RuntimeException e) {
+            outage = report(e, outage);
+            throw e;
+        } finally {
+            discovered = clock.instant();
+        }
+    }
+
+    /**
+     * Finishes an attempt. The result is empty if the provider does not accept it. It fails if the provider is away or misbehaves, or if too
+     * many wait.
+     *
+     * @param response the parameters with which the provider has sent the browser back
+     */
+    public CompletableFuture<Optional<User>> redeem(
+            LoginAttempt attempt, String redirectUri, Map<String, String> response, InetAddress address) {
+        Long from = ClientAddresses.clientKey(address);
+        int own = Collections.frequency(waiting, from);
+        if (own >= MAX_WAITING_OF_CLIENT || waiting.size() >= (own == 0 ? MAX_WAITING : MAX_WAITING / 4)) {
+            return overloaded();
+        }
+        waiting.add(from);
+        Instant start = clock.instant();
+        return discovery()
+                .thenCompose(found -> worker.submit(() -> {
+                    if (isOver(start, MAX_WAIT)) {
+                        throw new TimeoutException();
+                    }
+                    return found.hasSent(response.get("iss"))
+                            ? redeem(found, attempt, redirectUri, response.getOrDefault("code", ""))
+                            : Optional.<User>empty();
+                }))
+                .whenComplete((user, failure) -> waiting.remove(from));
+    }
+
+    private Optional<User> redeem(Discovery found, LoginAttempt attempt, String redirectUri, String code)
+            throws IOException {
+        try {
+            Optional<User> user = client().redeem(found, attempt, redirectUri, code);
+            if (user.isPresent()) {
+                fault = "";
+            }
+            return user;
+        } catch (IOException | RuntimeException e) {
+            faultTime = clock.instant();
+            fault = report(e, fault);
+            throw e;
+        }
+    }
+
+    private ProviderClient client() throws IOException {
+        if (client == null) {
+            client = new ProviderClient(config, clock);
+        }
+        return client;
+    }
+
+    private String report(Exception failure, String before) {
+        // The message of a library may quote a token.
+        String reason = failure instanceof IOException
+                ? String.valueOf(failure.getMessage())
+                : "its answer cannot be used (" + failure.getClass().getSimpleName() + ")";
+        String text = "nobody can log in at " + config.issuer() + ": " + MessageExcerpt.ofText(reason);
+        if (!text.equals(before) && !closed) {
+            log.warn("login {}: {}", login, text);
+        }
+        return text;
+    }
+
+    private static <T> CompletableFuture<T> overloaded() {
+        return CompletableFuture.failedFuture(new RejectedExecutionException());
+    }
+
+    /** Also if the clock was set back. */
+    private boolean isOver(Instant start, Duration time) {
+        return Duration.between(start, clock.instant()).abs().compareTo(time) >= 0;
+    }
+
+    /** A failed login counts until another one succeeds, or for some minutes. */
+    public List<String> problems() {
+        return Stream.of(outage, isOver(faultTime, Problems.RECENT) ? "" : fault)
+                .filter(text -> !text.isEmpty())
+                .limit(1)
+                .toList();
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        worker.close();
+    }
+}

@@ -1,0 +1,122 @@
+package io.scrimplb.app.access.auth.oidc;
+
+import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.membership.trust.ClusterSecret;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.util.Base64;
+import java.util.List;
+import java.util.stream.Stream;
+import javax.crypto.Cipher;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encrypts the sessions and attempts of one login with AES-GCM. The key follows from the cluster's secret, the login's name, its issuer
+ * and its client's id and secret. So all load balancers have it, holders of tokens do not, and a change of any of these ends all sessions.
+ * Immutable.
+ */
+public final class SessionKeys {
+
+    /** Without a secret of the cluster, whoever has a cookie can guess a client secret that is shorter. */
+    public static final int MIN_CLIENT_SECRET_CHARS = 20;
+
+    private static final int NONCE_BYTES = 12;
+    private static final int TAG_BITS = 128;
+
+    /** The first one encrypts. */
+    private final List<SecretKeySpec> keys;
+
+    private SessionKeys(List<SecretKeySpec> keys) {
+        this.keys = keys;
+    }
+
+    /**
+     * Returns null if there is no secret that is good enough.
+     *
+     * @param secrets those that the cluster accepts, the present one first; empty in a cluster without a secret
+     */
+    public static @Nullable SessionKeys of(String login, LoginConfig.Oidc config, List<ClusterSecret> secrets) {
+        String clientSecret = config.clientSecret().orElse("");
+        if (secrets.isEmpty() && clientSecret.length() < MIN_CLIENT_SECRET_CHARS) {
+            return null;
+        }
+        // A member of another version must not misread the content, so the number changes with its format.
+        String purpose = String.join(
+                "\n", "login sessions 1", login, config.issuer().toString(), config.clientId(), clientSecret);
+        Stream<byte[]> keys = secrets.isEmpty()
+                ? Stream.of(JdkCrypto.sha256(purpose.getBytes(StandardCharsets.UTF_8)))
+                : secrets.stream().map(secret -> secret.deriveKey(purpose));
+        return new SessionKeys(keys.map(key -> new SecretKeySpec(key, "AES")).toList());
+    }
+
+    /** @param site scheme and host, the only place where the session is valid */
+    public String seal(Session session, String site) {
+        return seal(session.encode(), "session " + site);
+    }
+
+    /** @param browser a secret from a cookie, without which the attempt cannot be finished */
+    public String seal(LoginAttempt attempt, String site, String browser) {
+        return seal(attempt.encode(), "attempt " + site + " " + browser);
+    }
+
+    /** Returns null if the text was not sealed for this site. Does not check the time. */
+    public @Nullable Session session(String sealed, String site) {
+        String text = open(sealed, "session " + site);
+        return text == null ? null : Session.decode(text);
+    }
+
+    /** Returns null if the text was not sealed for this site and browser. Does not check the time. */
+    public @Nullable LoginAttempt attempt(String sealed, String site, String browser) {
+        String text = open(sealed, "attempt " + site + " " + browser);
+        return text == null ? null : LoginAttempt.decode(text);
+    }
+
+    private String seal(String text, String context) {
+        byte[] nonce = LoginAttempt.randomBytes(NONCE_BYTES);
+        try {
+            byte[] encrypted = cipher(Cipher.ENCRYPT_MODE, keys.get(0), nonce, context)
+                    .doFinal(text.getBytes(StandardCharsets.UTF_8));
+            return LoginAttempt.BASE64.encodeToString(ByteBuffer.allocate(NONCE_BYTES + encrypted.length)
+                    .put(nonce)
+                    .put(encrypted)
+                    .array());
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this JDK cannot do AES-GCM", e);
+        }
+    }
+
+    private @Nullable String open(String sealed, String context) {
+        byte[] bytes;
+        try {
+            bytes = Base64.getUrlDecoder().decode(sealed);
+        } catch (IllegalArgumentException notBase64) {
+            return null;
+        }
+        if (bytes.length <= NONCE_BYTES + TAG_BITS / Byte.SIZE) {
+            return null;
+        }
+        for (SecretKeySpec key : keys) {
+            try {
+                Cipher cipher = cipher(Cipher.DECRYPT_MODE, key, bytes, context);
+                return new String(
+                        cipher.doFinal(bytes, NONCE_BYTES, bytes.length - NONCE_BYTES), StandardCharsets.UTF_8);
+            } catch (GeneralSecurityException notOfThisKey) {
+                // The key of the previous secret may fit.
+            }
+        }
+        return null;
+    }
+
+    /** @param nonce begins with the nonce */
+    private static Cipher cipher(int mode, SecretKeySpec key, byte[] nonce, String context)
+            throws GeneralSecurityException {
+        Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+        cipher.init(mode, key, new GCMParameterSpec(TAG_BITS, nonce, 0, NONCE_BYTES));
+        cipher.updateAAD(context.getBytes(StandardCharsets.UTF_8));
+        return cipher;
+    }
+}

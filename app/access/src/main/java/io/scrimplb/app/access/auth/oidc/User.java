@@ -1,0 +1,93 @@
+package io.scrimplb.app.access.auth.oidc;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.model.application.AuthSpec;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+
+/**
+ * What the provider says about somebody who has logged in.
+ *
+ * @param subject the provider's id, which never changes
+ * @param email in lower case; empty unless the provider has verified it
+ * @param name for people to read; may be empty
+ */
+public record User(String subject, String email, String name, List<String> groups) {
+
+    /** OpenID Connect Core, 2. */
+    private static final Pattern SUBJECT = Pattern.compile("[!-~][ -~]{0,254}");
+
+    /** ASCII with one {@code @}. Any other text could be taken for an address of another domain. */
+    private static final Pattern ADDRESS = Pattern.compile("[!-?A-~]{1,64}@[A-Za-z0-9.-]{1,189}");
+
+    private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
+    private static final int MAX_NAME_CHARS = 100;
+
+    public User {
+        groups = List.copyOf(groups);
+    }
+
+    /** Whether the claims of an ID token make a request for the user's info needless. */
+    static boolean isComplete(JsonNode claims) {
+        return claims.has("email_verified") && claims.has("email") && claims.has("groups");
+    }
+
+    /** @param info the claims from the userinfo endpoint, which add to those of the token */
+    static User of(JsonNode token, JsonNode info) throws IOException {
+        String subject = token.path("sub").asText();
+        if (!SUBJECT.matcher(subject).matches()) {
+            throw new IOException("its ID token has no usable sub");
+        }
+        // OpenID Connect Core, 5.3.2.
+        if (!info.isMissingNode() && !info.path("sub").asText().equals(subject)) {
+            throw new IOException("its userinfo is about another user than its ID token");
+        }
+        JsonNode listed = (token.has("groups") ? token : info).path("groups");
+        List<String> groups = new ArrayList<>();
+        for (JsonNode group : listed.isArray() ? listed : List.of(listed)) {
+            if (group.isTextual() && !CONTROL.matcher(group.asText()).find()) {
+                groups.add(group.asText());
+            }
+        }
+        String name = CONTROL.matcher(
+                        (token.has("name") ? token : info).path("name").asText(""))
+                .replaceAll(" ");
+        return new User(
+                subject,
+                verifiedAddress(token.has("email_verified") && token.has("email") ? token : info),
+                name.substring(0, Math.min(name.length(), MAX_NAME_CHARS)).strip(),
+                groups);
+    }
+
+    /** The address and its mark must come from the same source. Some providers send the mark as a text. */
+    private static String verifiedAddress(JsonNode claims) {
+        String address = claims.path("email").asText();
+        return claims.path("email_verified").asText().equals("true")
+                        && ADDRESS.matcher(address).matches()
+                ? address.toLowerCase(Locale.ROOT)
+                : "";
+    }
+
+    /** The verified address, else the subject. Never a name that users can choose themselves. */
+    public String id() {
+        return email.isEmpty() ? subject : email;
+    }
+
+    /** Whether the user fits one of the rule's addresses and one of its groups, as far as it has any. */
+    public boolean fits(AuthSpec rule) {
+        return fitsAddress(rule) && (rule.groups().isEmpty() || !Collections.disjoint(groups, rule.groups()));
+    }
+
+    boolean fitsAddress(AuthSpec rule) {
+        for (String wanted : rule.emails()) {
+            if (AuthSpec.coversEmail(wanted, email)) {
+                return true;
+            }
+        }
+        return rule.emails().isEmpty();
+    }
+}

@@ -1,0 +1,221 @@
+package io.scrimplb.app.access.cli;
+
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.ProcessApi;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.access.api.BanResources;
+import io.scrimplb.app.core.config.ConfigException;
+import io.scrimplb.app.core.config.TokenFlags;
+import io.scrimplb.app.access.abuse.Network;
+import io.scrimplb.membership.Role;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
+import picocli.CommandLine.ParameterException;
+
+/** The commands that ban clients, lift bans and list them. */
+public record BanCommands(CommandContext context) {
+    static final String BANS = "/api/v1/bans";
+
+    private static final String ROW = "%-24s  %-9s  %-20s  %s%n";
+
+    public CommandSpec ban() {
+        CommandSpec spec = CommandSpecs.create(
+                "ban",
+                "Keeps addresses or networks away from all applications.",
+                "",
+                "Example:  scrimp ban 203.0.113.7 --for 1h",
+                "          scrimp ban --file blocklist.txt --for 1d",
+                "",
+                "The ban holds on all load balancers, and ends open connections. It never",
+                "shortens an earlier ban. Members and commands are not affected.");
+        OptionSpec length = CommandSpecs.text(
+                spec,
+                "--for",
+                "TIME",
+                "How long it lasts, such as 10m, 1h or 7d. Default: until 'scrimp unban'",
+                TokenFlags::ttl);
+        return changing(spec, BANS, "Banned", () -> Optional.ofNullable(length.getValue()));
+    }
+
+    public CommandSpec unban() {
+        CommandSpec spec = CommandSpecs.create(
+                "unban",
+                "Lifts the bans of addresses or networks.",
+                "",
+                "Example:  scrimp unban 203.0.113.7",
+                "",
+                "Write a network as it was banned. 'scrimp bans ADDRESS' shows which one it is.");
+        return changing(spec, "/api/v1/unbans", "Unbanned", Optional::empty);
+    }
+
+    private CommandSpec changing(CommandSpec spec, String resource, String done, Supplier<Optional<String>> length) {
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
+        PositionalParamSpec named =
+                addresses(spec, "0..*", "An IPv4 or IPv6 address, or a network such as 203.0.113.0/24");
+        OptionSpec file = OptionSpec.builder("--file")
+                .paramLabel("FILE")
+                .type(String.class)
+                .description("Reads one address from each line; # and ; begin a comment. - is standard input")
+                .build();
+        spec.addOption(file);
+        return CommandSpecs.runs(spec, () -> {
+            List<Network> all = new ArrayList<>(given(named));
+            String path = file.getValue();
+            if (path != null) {
+                read(path, all);
+            } else if (all.isEmpty()) {
+                throw new ParameterException(spec.commandLine(), "an address is missing; name one, or give --file");
+            }
+            all.sort(Network.BY_SHARD);
+            ProcessApi process = loadBalancer(flags);
+            JsonNode worst = JsonNodeFactory.instance.objectNode().put("message", "the list is empty");
+            for (int from = 0; from < all.size(); from += BanResources.MAX_ADDRESSES) {
+                JsonNode answer = send(process, resource, all, from, length.get());
+                answer.path("warnings").forEach(line -> context.err().println("scrimp: warning: " + line.asText()));
+                worst = answer.path("missing").size() >= worst.path("missing").size() ? answer : worst;
+            }
+            context.out()
+                    .println(done + " " + (all.size() == 1 ? all.get(0) : all.size() + " addresses")
+                            + length.get().map(time -> " for " + time).orElse("") + ": "
+                            + worst.path("message").asText());
+            return ExitCode.OK;
+        });
+    }
+
+    /** Sends one part of a list. */
+    private static JsonNode send(
+            ProcessApi process, String resource, List<Network> all, int from, Optional<String> length) {
+        ObjectNode body = JsonNodeFactory.instance.objectNode();
+        ArrayNode part = body.putArray("addresses");
+        all.subList(from, Math.min(all.size(), from + BanResources.MAX_ADDRESSES))
+                .forEach(one -> part.add(one.toString()));
+        length.ifPresent(time -> body.put("for", time));
+        try {
+            return process.post(resource, body);
+        } catch (CommandFailure failed) {
+            throw from == 0
+                    ? failed
+                    : new CommandFailure(
+                            failed.exitCode(), "only " + from + " of the addresses are done: " + failed.getMessage());
+        }
+    }
+
+    private static void read(String path, List<Network> into) {
+        int number = 0;
+        try (BufferedReader lines = new BufferedReader(new InputStreamReader(
+                path.equals("-") ? System.in : Files.newInputStream(Path.of(path)), StandardCharsets.UTF_8))) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                number++;
+                String text = line.replace(';', '#').split("#", 2)[0].strip();
+                if (!text.isEmpty()) {
+                    into.add(Network.parse(text));
+                }
+            }
+        } catch (IOException e) {
+            throw new CommandFailure(ExitCode.FAILURE, path + " cannot be read: " + IoErrorText.text(e));
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, path + ":" + number + ": " + e.getMessage() + "; nothing has changed");
+        }
+    }
+
+    public CommandSpec list() {
+        CommandSpec spec = CommandSpecs.create(
+                "bans", "Lists the bans.", "", "Example:  scrimp bans", "          scrimp bans 203.0.113.7 --json");
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
+        PositionalParamSpec named = addresses(spec, "0..1", "Lists only the bans that keep this address out");
+        OptionSpec json =
+                OptionSpec.builder("--json").description("Prints JSON").build();
+        spec.addOption(json);
+        return CommandSpecs.runs(spec, () -> {
+            String query = given(named).stream()
+                    .findFirst()
+                    .map(one -> "?address=" + one)
+                    .orElse("");
+            print(loadBalancer(flags), query, Boolean.TRUE.equals(json.getValue()));
+            return ExitCode.OK;
+        });
+    }
+
+    /** Page by page, because the whole list may not fit into the memory of a command. */
+    private void print(ProcessApi process, String query, boolean json) {
+        JsonNode page = process.get(BANS + query);
+        StringBuilder text = new StringBuilder(
+                json
+                        ? "{\"bans\": ["
+                        : page.path("bans").isEmpty()
+                                ? "No bans.\n"
+                                : ROW.formatted("ADDRESS", "SOURCE", "SINCE", "UNTIL"));
+        String separator = "\n";
+        while (true) {
+            for (JsonNode ban : page.path("bans")) {
+                text.append(
+                        json
+                                ? separator + ban
+                                : ROW.formatted(
+                                        ban.path("address").asText(),
+                                        ban.path("source").asText(),
+                                        ban.path("since").asText(),
+                                        ban.path("until").asText("unban")));
+                separator = ",\n";
+            }
+            context.out().print(text);
+            text.setLength(0);
+            if (!page.has("next")) {
+                break;
+            }
+            page = process.get(BANS + "?after=" + page.path("next").asText());
+        }
+        context.out().print(json ? "\n]}\n" : "");
+        context.out().flush();
+    }
+
+    private static PositionalParamSpec addresses(CommandSpec spec, String arity, String description) {
+        PositionalParamSpec addresses = PositionalParamSpec.builder()
+                .paramLabel("ADDRESS")
+                .index(arity.endsWith("*") ? arity : "0")
+                .arity(arity)
+                .type(List.class)
+                .auxiliaryTypes(String.class)
+                .description(description)
+                .build();
+        spec.addPositional(addresses);
+        return addresses;
+    }
+
+    /** Not a converter, because picocli calls an optional argument unexpected if its converter refuses it. */
+    private static List<Network> given(PositionalParamSpec addresses) {
+        try {
+            return Objects.requireNonNullElse(addresses.<List<String>>getValue(), List.<String>of()).stream()
+                    .map(Network::parse)
+                    .toList();
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailure(ExitCode.USAGE, CommandSpecs.oneLine(e));
+        }
+    }
+
+    private ProcessApi loadBalancer(ConfigFlags flags) throws ConfigException {
+        return ProcessApi.of(context.locate(flags), Role.LOAD_BALANCER);
+    }
+}

@@ -1,0 +1,82 @@
+package io.scrimplb.app.access.cli;
+
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.ProcessApi;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.access.api.SessionResources;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.membership.Role;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** {@code scrimp console}. */
+public record ConsoleCommand(CommandContext context) {
+    public CommandSpec spec() {
+        CommandSpec spec = CommandSpecs.create(
+                "console",
+                "Prints a link that opens the console and logs in.",
+                "",
+                "Examples:  scrimp console",
+                "           scrimp console --role viewer",
+                "",
+                "The link works once, within ten minutes. Its session lasts a week;",
+                "'scrimp token list' shows it, and 'scrimp revoke' ends it.");
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
+        OptionSpec role = CommandSpecs.text(
+                spec, "--role", "ROLE", "operator or viewer. Default: operator", ConsoleCommand::role);
+        BooleanSupplier json = CommandSpecs.flag(spec, "Prints JSON", "--json");
+        return CommandSpecs.runs(spec, () -> {
+            ObjectNode request = JsonNodeFactory.instance.objectNode();
+            Optional.ofNullable(role.<String>getValue()).ifPresent(text -> request.put("role", text));
+            JsonNode link =
+                    ProcessApi.of(context.locate(flags), Role.LOAD_BALANCER).post(SessionResources.TICKETS, request);
+            if (json.getAsBoolean()) {
+                context.out().println(link.toPrettyString());
+            } else {
+                print(link);
+            }
+            return ExitCode.OK;
+        });
+    }
+
+    private static String role(String text) {
+        if (!text.equals(Access.OPERATE.role()) && !text.equals(Access.READ.role())) {
+            throw new IllegalArgumentException("use operator or viewer");
+        }
+        return text;
+    }
+
+    /** Only the link goes to the standard output. The rest is needed also without a terminal, as with {@code ssh HOST scrimp console}. */
+    private void print(JsonNode link) {
+        context.out().println(link.path("url").asText());
+        context.out().flush();
+        if (link.has("note")) {
+            context.err().println("Note: " + link.path("note").asText());
+        }
+        if (link.has("ticket")) {
+            context.hint("\nIt logs in once, within ten minutes.");
+        }
+        if (link.has("ssh-forward")) {
+            context.err()
+                    .println("On another computer, first run there:  ssh -L "
+                            + link.path("ssh-forward").asText() + " " + sshTarget());
+        }
+    }
+
+    /** The user and the address with which this shell was reached, as far as sudo has left them. */
+    private static String sshTarget() {
+        Map<String, String> environment = System.getenv();
+        String[] connection = environment.getOrDefault("SSH_CONNECTION", "").split(" ", -1);
+        return environment.getOrDefault("SUDO_USER", System.getProperty("user.name")) + "@"
+                + (connection.length == 4 ? connection[2] : "THIS-MACHINE");
+    }
+}

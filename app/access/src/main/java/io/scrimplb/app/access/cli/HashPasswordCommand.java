@@ -1,0 +1,98 @@
+package io.scrimplb.app.access.cli;
+
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.Terminal;
+
+import io.scrimplb.app.access.auth.Bcrypt;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
+
+/** {@code scrimp hash-password}. It takes no password as an argument, which other users and the shell's history would see. */
+public final class HashPasswordCommand implements Callable<Integer> {
+
+    private final CommandContext context;
+    private final CommandSpec spec;
+
+    /** Takes what somebody writes anyway, so that no error message repeats it. */
+    private final PositionalParamSpec arguments = PositionalParamSpec.builder()
+            .arity("0..*")
+            .type(String[].class)
+            .hidden(true)
+            .build();
+
+    public HashPasswordCommand(CommandContext context) {
+        this.context = context;
+        this.spec = CommandSpecs.create(
+                "hash-password",
+                "Prints the hash of a password, for the filter auth.",
+                this,
+                "",
+                "Without a terminal, it reads the first line of its standard input.",
+                "",
+                "Example:  scrimp hash-password",
+                "          \"filters\": [ { \"auth\": { \"users\": { \"anna\": \"HASH\" } } } ]");
+        spec.addPositional(arguments);
+    }
+
+    public CommandSpec spec() {
+        return spec;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        if (arguments.getValue() != null) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "other users could see a password among the arguments; run the command without it");
+        }
+        byte[] password = password();
+        if (password.length == 0 || password.length > Bcrypt.MAX_PASSWORD_BYTES) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "the password is " + (password.length == 0 ? "empty" : "too long") + "; use 1 to "
+                            + Bcrypt.MAX_PASSWORD_BYTES + " bytes");
+        }
+        context.out().println(Bcrypt.hash(password));
+        return ExitCode.OK;
+    }
+
+    private byte[] password() throws IOException {
+        Optional<Terminal.Modes> hidden = Terminal.hideInput();
+        if (hidden.isEmpty()) {
+            return line();
+        }
+        try (Terminal.Modes restored = hidden.get()) {
+            byte[] first = ask("Password: ");
+            if (!Arrays.equals(first, ask("Once more: "))) {
+                throw new CommandFailure(ExitCode.FAILURE, "the two passwords differ; try again");
+            }
+            return first;
+        }
+    }
+
+    private byte[] ask(String prompt) throws IOException {
+        context.err().print(prompt);
+        context.err().flush();
+        byte[] typed = line();
+        context.err().println();
+        return typed;
+    }
+
+    /** Bytes, so that the locale of this process changes nothing. Reads little more than a password can have. */
+    private static byte[] line() throws IOException {
+        ByteArrayOutputStream line = new ByteArrayOutputStream();
+        for (int next = System.in.read(); next >= 0 && next != '\n' && line.size() < 1024; next = System.in.read()) {
+            if (next != '\r') {
+                line.write(next);
+            }
+        }
+        return line.toByteArray();
+    }
+}

@@ -1,0 +1,284 @@
+package io.scrimplb.app.access.auth;
+
+import io.scrimplb.app.core.config.ConfigSchema;
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+
+import com.sun.net.httpserver.Headers;
+import com.sun.net.httpserver.HttpExchange;
+import io.scrimplb.app.core.config.ConfigException;
+import io.scrimplb.app.core.config.ConfigLoader;
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.config.LoadRequest;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.access.AuthFeature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.routing.registry.ClaimPolicy;
+import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
+import io.scrimplb.app.routing.registry.RegistryPolicy;
+import io.scrimplb.app.routing.registry.TestCluster;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.ProxyEngine;
+import io.scrimplb.proxy.ProxyOptions;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.HttpListenerSpec;
+import io.scrimplb.proxy.spec.LimitSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.TimeoutSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.testing.LocalHttp;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A registry, the filters for auth and a proxy, without a cluster. All applications are one server, which records what it gets. JSON is
+ * written with single quotes, and requests with a bar for each line end.
+ */
+final class AuthSite implements AutoCloseable {
+
+    /** Of the password "secret", made by libxcrypt. */
+    static final String HASH = "$2b$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW";
+
+    static final String ANNA = basic("anna", "secret");
+
+    final TestCluster cluster = new TestCluster();
+    final List<InetAddress> failedLogins = new CopyOnWriteArrayList<>();
+    final List<Seen> served = new CopyOnWriteArrayList<>();
+    final Metrics metrics = new Metrics();
+
+    private final Path directory;
+    private final LocalHttp applications = new LocalHttp(exchange -> {
+        Seen seen = Seen.of(exchange);
+        // The proxy itself asks an application that has been slow.
+        if (!seen.values("User-Agent").contains("scrimp-health-check")) {
+            served.add(seen);
+        }
+        exchange.getResponseHeaders().add("Cache-Control", "public, max-age=60");
+        LocalHttp.text(exchange, 200, "served " + seen.body());
+    });
+    private final ProxyEngine proxy = ProxyEngine.create(ProxyOptions.defaults());
+    private final FeatureContext features = new FeatureContext();
+    private final Worker control = Worker.named("test-control");
+    private final AuthFeature auth = new AuthFeature(() ->
+            new AuthContext(Worker::named, List::of, metrics, failedLogins::add, () -> control.execute(this::apply)));
+
+    /** A request that a server got. */
+    record Seen(String method, String target, Headers headers, String body) {
+        static Seen of(HttpExchange exchange) throws IOException {
+            return new Seen(
+                    exchange.getRequestMethod(),
+                    exchange.getRequestURI().toString(),
+                    exchange.getRequestHeaders(),
+                    new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+        }
+
+        List<String> values(String name) {
+            return headers.getOrDefault(name, List.of());
+        }
+
+        String all() {
+            return headers.entrySet().toString();
+        }
+    }
+
+    /** A whole response as text. */
+    record Response(String text) {
+        int status() {
+            return Integer.parseInt(
+                    text.replaceFirst("^HTTP/1.1 100 .*\r\n(.+\r\n)*\r\n", "").substring(9, 12));
+        }
+
+        List<String> values(String name) {
+            return text.lines()
+                    .filter(line -> line.regionMatches(true, 0, name + ": ", 0, name.length() + 2))
+                    .map(line -> line.substring(name.length() + 2))
+                    .toList();
+        }
+    }
+
+    AuthSite(Path directory) throws IOException {
+        this.directory = directory;
+        auth.open(features);
+    }
+
+    static String basic(String user, String password) {
+        return "Authorization: Basic "
+                + Base64.getEncoder().encodeToString((user + ":" + password).getBytes(StandardCharsets.UTF_8));
+    }
+
+    static LoadedConfig load(Path directory, String keys) throws IOException, ConfigException {
+        Path file = Files.writeString(
+                directory.resolve("lb.json"), ("{'load-balancer-config': {" + keys + "}}").replace('\'', '"'));
+        return new ConfigLoader(new ConfigSchema(List.of()), Map.of(), List.of())
+                .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE));
+    }
+
+    /** Sets the keys of {@code load-balancer-config}. */
+    AuthSite configure(String keys) throws IOException, ConfigException {
+        return configure(keys, ListenerTlsPolicy.OFF);
+    }
+
+    synchronized AuthSite configure(String keys, ListenerTlsPolicy tls) throws IOException, ConfigException {
+        LoadBalancerConfig config = load(directory, keys).config().loadBalancer();
+        cluster.registry.policy(new RegistryPolicy(
+                new ClaimPolicy(
+                        config.allowedListenPorts(),
+                        List.of(),
+                        tls.on() ? tls.httpsPort() : TestCluster.DEFAULT_PORT,
+                        config.defaults(),
+                        tls),
+                RegistryPolicy.Retention.defaults(),
+                new RegistryPolicy.Forwarding(
+                        InetAddress.getLoopbackAddress(),
+                        LimitSpec.defaults(),
+                        TimeoutSpec.defaults(),
+                        config.trustedProxies().stream().map(Object::toString).toList(),
+                        config.identityProxies().stream().map(Object::toString).toList(),
+                        Duration.ZERO,
+                        config.logins(),
+                        Optional.empty()),
+                Set.of()));
+        return apply();
+    }
+
+    /** Adds an application of the operator. Its place is a host with a path, such as {@code a.test/}. */
+    AuthSite operator(String name, String place, String settings) {
+        return announce(Claims.UNLIMITED, name, place, settings, port(applications));
+    }
+
+    AuthSite tenant(String name, String place, String settings) {
+        return announce(
+                TestCluster.token(place.substring(0, place.indexOf('/'))), name, place, settings, port(applications));
+    }
+
+    synchronized AuthSite announce(Claims claims, String name, String place, String settings, int port) {
+        int slash = place.indexOf('/');
+        var options = new ApplicationOptions(null, null, null, ("{" + settings + "}").replace('\'', '"'));
+        cluster.limited(
+                name + claims.tenant().length(),
+                claims,
+                new Application(
+                        name,
+                        List.of(place.substring(0, slash)),
+                        List.of(place.substring(slash)),
+                        null,
+                        port,
+                        ApplicationProtocol.HTTP,
+                        null,
+                        100,
+                        options));
+        return apply();
+    }
+
+    static int port(LocalHttp server) {
+        return URI.create(server.url()).getPort();
+    }
+
+    /** Applies the registry's spec, with any free port for its listener and with all endpoints on loopback. */
+    private synchronized AuthSite apply() {
+        ProxySpec spec = cluster.registry.spec();
+        InetAddress here = InetAddress.getLoopbackAddress();
+        var unused = proxy.apply(auth.bind(new ProxySpec(
+                spec.revision(),
+                List.of(new HttpListenerSpec("" + TestCluster.DEFAULT_PORT, new InetSocketAddress(here, 0))),
+                spec.routes(),
+                spec.upstreams().stream()
+                        .map(upstream -> new UpstreamSpec(
+                                        upstream.name(),
+                                        upstream.policy(),
+                                        upstream.endpoints().stream()
+                                                .map(one -> new EndpointSpec(
+                                                        one.member(),
+                                                        new InetSocketAddress(
+                                                                here,
+                                                                one.address().getPort()),
+                                                        1,
+                                                        false))
+                                                .toList())
+                                .withOnly(upstream.filters()))
+                        .toList(),
+                spec.tls(),
+                spec.limits(),
+                spec.timeouts(),
+                spec.trustedProxies(),
+                spec.identity())));
+        return this;
+    }
+
+    int port() {
+        return proxy.boundListeners().values().iterator().next().getPort();
+    }
+
+    ProxyEngine proxy() {
+        return proxy;
+    }
+
+    /** A GET for a host with a path. */
+    Response get(String place, String... headers) throws IOException {
+        int slash = place.indexOf('/');
+        return send("GET " + place.substring(slash) + " HTTP/1.1|Host: " + place.substring(0, slash) + "|"
+                + Stream.of(headers).map(line -> line + "|").collect(Collectors.joining()) + "Connection: close||");
+    }
+
+    Response send(String request) throws IOException {
+        return send(port(), request);
+    }
+
+    static Response send(int port, String request) throws IOException {
+        try (Socket socket = open(port, request)) {
+            return new Response(new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1));
+        }
+    }
+
+    Socket open(String request) throws IOException {
+        return open(port(), request);
+    }
+
+    static Socket open(int port, String request) throws IOException {
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
+        socket.setSoTimeout(PATIENCE_MILLIS);
+        socket.getOutputStream().write(request.replace("|", "\r\n").getBytes(StandardCharsets.ISO_8859_1));
+        return socket;
+    }
+
+    /** What the applications got last. */
+    Seen last() {
+        return served.get(served.size() - 1);
+    }
+
+    synchronized List<String> problems() {
+        return Stream.concat(cluster.registry.problems().stream(), features.problems().stream())
+                .map(problem -> problem.subject() + ": " + problem.message())
+                .toList();
+    }
+
+    @Override
+    public void close() {
+        control.close(PATIENCE);
+        proxy.close();
+        auth.close();
+        applications.close();
+    }
+}

@@ -1,0 +1,343 @@
+package io.scrimplb.app.access.auth;
+
+import static io.scrimplb.app.access.auth.AuthSite.ANNA;
+import static io.scrimplb.app.access.auth.AuthSite.HASH;
+import static io.scrimplb.app.access.auth.AuthSite.basic;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.core.config.EffectiveConfig;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
+import io.scrimplb.app.routing.registry.TestCluster;
+import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.proxy.filter.ClientRates;
+import io.scrimplb.proxy.filter.FilterChain;
+import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.HashKey;
+import io.scrimplb.proxy.spec.RouteSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** {@code auth.users}, from the configuration to the application. */
+final class PasswordTest {
+
+    private static final String USERS = "'auth': {'users': {'anna': '" + HASH + "'}}";
+    private static final String PROTECTED = "'filters': [{" + USERS + "}]";
+    private static final String WITH_OPEN_API = "'filters': [{'unless': [{'paths': '/api'}], " + USERS + "}]";
+
+    @TempDir
+    Path directory;
+
+    private AuthSite site;
+
+    @BeforeEach
+    void start() throws IOException {
+        site = new AuthSite(directory);
+    }
+
+    @AfterEach
+    void stop() {
+        site.close();
+    }
+
+    @Test
+    void onlyTheRightPasswordOfAUserPasses() throws IOException {
+        site.operator("app", "a.test/", PROTECTED);
+
+        AuthSite.Response asked = site.get("a.test/");
+        assertThat(asked.status()).isEqualTo(401);
+        assertThat(asked.values("WWW-Authenticate")).containsExactly("Basic realm=\"restricted\", charset=\"UTF-8\"");
+        assertThat(asked.values("X-Scrimp-Error")).containsExactly("unauthorized");
+        for (String wrong : List.of(
+                basic("anna", "Secret"),
+                basic("anna", ""),
+                basic("Anna", "secret"),
+                basic("", "secret"),
+                basic("anna", HASH),
+                "Authorization: Basic ???",
+                "Authorization: Bearer secret",
+                ANNA + "|" + basic("bob", "x"))) {
+            assertThat(site.get("a.test/", wrong).status()).as(wrong).isEqualTo(401);
+        }
+        assertThat(site.served).isEmpty();
+
+        assertThat(site.get("a.test/", ANNA, "Remote-User: root", "Connection: Remote-User")
+                        .status())
+                .isEqualTo(200);
+        assertThat(site.last().values("Remote-User")).containsExactly("anna");
+        assertThat(site.last().values("Authorization")).isEmpty();
+    }
+
+    /** The hashes are from libxcrypt, which htpasswd and PHP agree with. */
+    @Test
+    void hashesOfOtherProgramsWork() throws IOException {
+        String salt = "$04$abcdefghijklmnopqrstuu";
+        site.operator(
+                "app",
+                "a.test/",
+                "'filters': [{'auth': {'users': {'caddy': '%s', 'apache': '%s', 'zoë': '%s', 'long': '%s'}}}]"
+                        .formatted(
+                                HASH.replace("2b", "2a"),
+                                HASH.replace("2b", "2y"),
+                                "$2y" + salt + "KnHl.x1yQ06jW2xtQY6ynPSc7M2jr9G",
+                                "$2b" + salt + ".5skbTx2BS4jj.FAhPbN7I9dDGDUUN2"));
+
+        assertThat(site.get("a.test/", basic("caddy", "secret")).status()).isEqualTo(200);
+        assertThat(site.get("a.test/", basic("apache", "secret")).status()).isEqualTo(200);
+        assertThat(site.get("a.test/", basic("long", "x".repeat(71) + "yz")).status())
+                .isEqualTo(200);
+        assertThat(site.get("a.test/", basic("long", "x".repeat(71))).status()).isEqualTo(401);
+        assertThat(site.get("a.test/", basic("zoë", "pässwörd €")).status()).isEqualTo(200);
+        assertThat(site.last().values("Remote-User")).containsExactly("zo\u00c3\u00ab");
+    }
+
+    @Test
+    void aPasswordIsHashedOnceUntilItsHashChanges() throws IOException {
+        site.operator("app", "a.test/", PROTECTED).operator("other", "b.test/", PROTECTED);
+
+        for (String place : List.of("a.test/", "a.test/", "b.test/")) {
+            assertThat(site.get(place, ANNA).status()).isEqualTo(200);
+        }
+        assertThat(site.metrics
+                        .counter(PasswordChecks.PASSWORD_CHECKS, "result", "right")
+                        .sum())
+                .isOne();
+
+        site.operator(
+                "app",
+                "a.test/",
+                PROTECTED.replace(HASH, "$2y$04$abcdefghijklmnopqrstuuKnHl.x1yQ06jW2xtQY6ynPSc7M2jr9G"));
+        assertThat(site.get("a.test/", ANNA).status()).isEqualTo(401);
+        assertThat(site.get("a.test/", basic("anna", "pässwörd €")).status()).isEqualTo(200);
+    }
+
+    @Test
+    void aBodyWaitsForTheCheck() throws IOException {
+        site.operator("app", "a.test/", PROTECTED);
+
+        assertThat(site.send("POST / HTTP/1.1|Host: a.test|" + ANNA + "|Content-Length: 5|Connection: close||hello")
+                        .text())
+                .endsWith("served hello");
+    }
+
+    @Test
+    void openPathsAndKnownNetworksNeedNoPasswordAndGetNoName() throws Exception {
+        site.configure("'trusted-proxies': ['127.0.0.1']")
+                .operator(
+                        "app",
+                        "a.test/",
+                        "'filters': [{'unless': [{'paths': '/api'}, {'clients': '10.0.0.0/8'}], " + USERS + "}]");
+
+        assertThat(site.get("a.test/", "X-Forwarded-For: 192.0.2.1").status()).isEqualTo(401);
+        assertThat(site.get("a.test/", "X-Forwarded-For: 10.1.1.1", "Remote-User: root")
+                        .status())
+                .isEqualTo(200);
+        assertThat(site.get("a.test/api/x", "remote_user: root", "Remote.User: root", basic("anna", "key"))
+                        .status())
+                .isEqualTo(200);
+        assertThat(site.served).noneMatch(seen -> seen.all().contains("root"));
+        assertThat(site.last().values("Authorization"))
+                .as("the application's own password")
+                .hasSize(1);
+    }
+
+    @Test
+    void aTenantNeverGetsThePasswordThatTheOperatorAsksFor() throws Exception {
+        site.configure(WITH_OPEN_API).tenant("shop", "shop.test/", "");
+
+        assertThat(site.get("shop.test/", ANNA).status()).isEqualTo(200);
+        assertThat(site.get("shop.test/api", ANNA).status()).isEqualTo(200);
+        assertThat(site.served).allMatch(seen -> seen.values("Authorization").isEmpty());
+
+        site.get("shop.test/api", basic("customer", "key"));
+        assertThat(site.last().values("Authorization")).hasSize(1);
+    }
+
+    @Test
+    void aTenantOnAnotherPathOfTheHostDoesNotGetItEither() throws IOException {
+        site.operator("app", "a.test/", PROTECTED)
+                .tenant("blog", "a.test/blog", "")
+                .tenant("far", "far.test/", "");
+
+        assertThat(site.get("a.test/blog", ANNA).status()).isEqualTo(200);
+        assertThat(site.last().values("Authorization")).isEmpty();
+        site.get("far.test/", ANNA);
+        assertThat(site.last().values("Authorization"))
+                .as("another anna on another host")
+                .hasSize(1);
+    }
+
+    @Test
+    void aTenantCannotReadThePasswordWithConditions() throws Exception {
+        site.configure(WITH_OPEN_API)
+                .tenant(
+                        "shop",
+                        "shop.test/",
+                        "'filters': [{'when': {'headers': {'authorization': 'Basic YW5uYTpz*'}},"
+                                + " 'headers': {'request': {'set': {'X-Guess': 'right'}}}}]");
+
+        assertThat(site.get("shop.test/", ANNA).status()).isEqualTo(503);
+        assertThat(site.problems()).singleElement().asString().contains("remove the condition");
+    }
+
+    @Test
+    void aTenantCannotTestPasswordsWithARateLimitOrAHash() throws Exception {
+        site.operator("app", "a.test/", PROTECTED)
+                .tenant(
+                        "blog",
+                        "a.test/blog",
+                        "'rate-limit': {'requests': 1, 'per': '1h', 'key': 'header:authorization'},"
+                                + " 'balance': {'policy': 'hash', 'key': 'header:Authorization'}");
+
+        assertThat(site.get("a.test/blog", ANNA).status()).isEqualTo(200);
+
+        assertThat(site.get("a.test/blog", AuthSite.basic("anna", "wrong")).status())
+                .isEqualTo(429);
+        assertThat(site.cluster.registry.spec().upstreams())
+                .filteredOn(one -> one.name().equals("blog@a.test"))
+                .extracting(UpstreamSpec::policy)
+                .containsExactly(new BalancePolicy.Hash(HashKey.CLIENT));
+    }
+
+    @Test
+    void aTenantCannotAnswerBeforeTheOperatorsPassword() throws Exception {
+        site.configure(PROTECTED).tenant("shop", "shop.test/", "'filters': [{'respond': {'body': 'open'}}]");
+
+        assertThat(site.get("shop.test/").status()).isEqualTo(401);
+    }
+
+    @Test
+    void aTenantCannotAskForTheOperatorsPasswordInClearText() throws Exception {
+        site.configure(
+                        PROTECTED,
+                        new ListenerTlsPolicy(
+                                true, Set.of(), OptionalInt.of(TestCluster.DEFAULT_PORT), 443, true, false))
+                .tenant("shop", "shop.test/", "'plain-http': true");
+
+        assertThat(site.cluster.registry.spec().routes()).isNotEmpty().noneMatch(RouteSpec::plain);
+        assertThat(site.problems()).anyMatch(line -> line.contains("password of the operator in clear text"));
+    }
+
+    @Test
+    void theOperatorsFilterForOneDomainLeavesTheOthersAlone() throws Exception {
+        String filters = "'filters': [{'when': {'domains': 'a.test'}, " + USERS + "},"
+                + " {'unless': [{'domains': 'shop.test'}], 'auth': {'login': 'unknown'}}]";
+        site.configure(filters).tenant("shop", "shop.test/", "'plain-http': true");
+
+        assertThat(site.get("shop.test/", ANNA).status()).isEqualTo(200);
+        assertThat(site.last().values("Authorization")).hasSize(1);
+        site.configure(
+                filters,
+                new ListenerTlsPolicy(true, Set.of(), OptionalInt.of(TestCluster.DEFAULT_PORT), 443, true, false));
+        assertThat(site.cluster.registry.spec().routes()).anyMatch(RouteSpec::plain);
+        assertThat(site.problems()).noneMatch(line -> line.startsWith("application"));
+    }
+
+    @Test
+    void parentsInATreeGetNoHashes() {
+        String settings = ("{'slow-start': '1s', " + PROTECTED + "}").replace('\'', '"');
+
+        assertThat(ApplicationDefaults.BUILT_IN.forParents("app", settings).orElseThrow())
+                .contains("slow-start")
+                .doesNotContain("anna");
+    }
+
+    @Test
+    void aTenantCannotSkipThePasswordWithUndecryptedTls() throws Exception {
+        site.configure(PROTECTED);
+        site.cluster.limited(
+                "shop",
+                TestCluster.token("shop.test"),
+                TestCluster.application("shop", ApplicationProtocol.TLS, 443, List.of("/"), "shop.test"));
+        site.cluster.backend("db", TestCluster.tcp("db", 8500));
+
+        assertThat(site.cluster.registry.spec().upstreams()).hasSize(2).allSatisfy(upstream -> {
+            FilterChain filters = FilterChain.compile(upstream.filters(), null, new ClientRates());
+            assertThat(filters == null || filters.admits(InetAddress.getLoopbackAddress(), "shop.test"))
+                    .isEqualTo(upstream.name().equals("db"));
+        });
+        assertThat(site.problems()).anyMatch(line -> line.contains("cannot see into its connections"));
+    }
+
+    @Test
+    void onlyWrongPasswordsAtTheOperatorsFiltersCountAgainstAClient() throws IOException {
+        site.operator("app", "a.test/", PROTECTED).tenant("shop", "shop.test/", PROTECTED);
+
+        site.get("shop.test/", basic("anna", "wrong"));
+        site.get("a.test/");
+        site.get("a.test/", ANNA);
+        site.get("a.test/", basic("nobody", "secret"));
+        // The worker has reported the others before it answers this one.
+        site.get("shop.test/", ANNA);
+
+        assertThat(site.failedLogins).containsExactly(InetAddress.getLoopbackAddress());
+    }
+
+    @Test
+    void withoutTheFeatureTheFilterLetsNobodyIn() {
+        site.operator("app", "a.test/", PROTECTED);
+        List<FilterSpec> unbound = site.cluster.upstreamAt("a.test").filters();
+
+        assertThat(FilterChain.fault(unbound.toArray(FilterSpec[]::new))).isNotNull();
+        assertThat(site.cluster.registry.spec().toString()).doesNotContain(HASH.substring(7));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            {}                                              | needs users
+            null                                            | auth
+            {'users': {}}                                   | users is empty
+            {'users': {'anna': 'hunter2'}}                  | 'scrimp hash-password' makes one
+            {'users': {'anna': '$apr1$hunter2'}}            | is not a bcrypt hash
+            {'users': {'anna': '$$2b$$04$$hunter2'}}        | doubled dollar signs
+            {'users': {'anna': 'COSTLY'}}                   | has the cost 15
+            {'users': {'anna': 'HASH'}, 'login': 'sso'}     | has both users and login
+            {'users': {'anna': 'HASH'}, 'groups': 'admins'} | groups works only with a login
+            {'login': 'sso', 'emails': []}                  | emails is empty
+            {'login': 'http://10.0.0.1/'}                   | login
+            {'url': 'http://10.0.0.1/'}                     | unknown key
+            """)
+    void aFilterThatIsNotValidIsRefusedAndServesNobody(String auth, String message) throws IOException {
+        String filters = "'filters': [{'auth': "
+                + auth.replace("COSTLY", HASH.replace("$04", "$15")).replace("HASH", HASH) + "}]";
+
+        assertThatThrownBy(() -> AuthSite.load(directory, filters))
+                .hasMessageContaining(message)
+                .hasMessageNotContaining("hunter2");
+        site.tenant("shop", "shop.test/", filters);
+        assertThat(site.cluster.registry.spec().upstreams())
+                .allMatch(one -> one.endpoints().isEmpty());
+    }
+
+    @Test
+    void theConfigurationIsShownWithoutHashesAndSecrets() throws Exception {
+        LoadedConfig config = AuthSite.load(
+                directory,
+                PROTECTED.replace("{'auth'", "{'unless': [{'headers': {'X-Key': 'sesame'}}], 'auth'")
+                        + ", 'logins': [{'name': 'id', 'domains': 'a.test',"
+                        + " 'oidc': {'issuer': 'https://id.test', 'client-id': 'lb', 'client-secret': 'hunter2'}}]");
+
+        assertThat(EffectiveConfig.of(config, SharedConfig.EMPTY) + " "
+                        + config.config().loadBalancer())
+                .contains("client-secret")
+                .doesNotContain(HASH.substring(7), "hunter2");
+        assertThat(EffectiveConfig.of(config, SharedConfig.EMPTY).toString())
+                .contains("unless")
+                .doesNotContain("sesame");
+    }
+}

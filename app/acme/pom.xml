@@ -1,0 +1,40 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.scrimplb</groupId>
+    <artifactId>scrimp-app</artifactId>
+    <version>1.0.0</version>
+  </parent>
+
+  <artifactId>scrimp-acme</artifactId>
+  <name>Scrimp LB: acme</name>
+  <description>Automatic certificates</description>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.scrimplb</groupId>
+      <artifactId>scrimp-routing</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.shredzone.acme4j</groupId>
+      <artifactId>acme4j-client</artifactId>
+      <exclusions>
+        <!-- 10 MB for requests and certificates that a few lines of DER make; nothing that is called here loads them. -->
+        <exclusion>
+          <groupId>org.bouncycastle</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.scrimplb</groupId>
+      <artifactId>scrimp-core</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+</project>

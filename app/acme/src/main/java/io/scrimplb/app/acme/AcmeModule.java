@@ -1,0 +1,35 @@
+package io.scrimplb.app.acme;
+
+import io.scrimplb.app.routing.balancer.BalancerCore;
+import io.scrimplb.app.routing.balancer.FeatureModule;
+
+import io.scrimplb.app.acme.order.AcmeService;
+import io.scrimplb.app.acme.order.AcmeSettings;
+import io.scrimplb.app.core.dnsprovider.OwnNameServers;
+import io.scrimplb.app.core.dnsprovider.TxtStore;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.Features;
+import java.util.List;
+
+/** Automatic certificates. */
+public final class AcmeModule implements FeatureModule {
+    @Override
+    public void addTo(BalancerCore balancer) {
+        var acme = new AutomaticCertificates(
+                balancer.config()::tls,
+                tls -> new AcmeService(
+                        AcmeSettings.of(tls, () -> challenges(balancer)), balancer.certificates(), balancer.metrics(), balancer.peers(), balancer.clock()),
+                balancer.isReplacing());
+        balancer.extend(acme);
+        balancer.opening().after(balancer.routing(), acme);
+        balancer.add(Feature.onOpen(to -> to.addResources(List.of(CertificateResources.of(acme::service)))));
+        // The other load balancers take over its orders while it still answers challenges.
+        balancer.leaving().before(Features.OTHERS, acme);
+    }
+
+    private static TxtStore challenges(BalancerCore balancer) {
+        return balancer.find(OwnNameServers.class)
+                .orElseThrow(() -> new IllegalStateException("this build has no name server; choose a provider in acme.dns"))
+                .challenges();
+    }
+}

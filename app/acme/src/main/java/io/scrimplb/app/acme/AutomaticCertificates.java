@@ -1,0 +1,147 @@
+package io.scrimplb.app.acme;
+
+import io.scrimplb.app.routing.balancer.BalancerExtension;
+
+import io.scrimplb.app.core.store.Configuration;
+import io.scrimplb.app.core.config.TlsConfig;
+import io.scrimplb.app.acme.order.AcmeService;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.SpecProblem;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the {@link AcmeService} from the moment at which the file or {@code defaults/acme} asks for certificates. Until then it has no thread
+ * and loads none of its classes. If they are turned off again, the service keeps its certificates and orders none. Thread-safe.
+ */
+final class AutomaticCertificates implements Feature, BalancerExtension {
+    private final Supplier<TlsConfig> tls;
+    private final Function<TlsConfig, Feature> factory;
+    private final boolean replacing;
+    private final Worker worker = Worker.named("acme-switch");
+
+    /** Guards the hosts. Unlike the lock of this object, nobody holds it while files are read. */
+    private final Object hostsLock = new Object();
+
+    private Map<String, Claims> hosts = Map.of();
+    private volatile @Nullable AcmeService service;
+    private @Nullable FeatureContext context;
+    private boolean started;
+    private boolean closed;
+
+    /**
+     * @param tls the settings in force; must not block
+     * @param factory makes the {@link AcmeService}. A lambda that names this type would load it
+     * @param replacing whether this process takes the clients of another one
+     */
+    AutomaticCertificates(Supplier<TlsConfig> tls, Function<TlsConfig, Feature> factory, boolean replacing) {
+        this.tls = tls;
+        this.factory = factory;
+        this.replacing = replacing;
+    }
+
+    @Override
+    public synchronized void open(FeatureContext features) {
+        context = features;
+        follow();
+    }
+
+    @Override
+    public synchronized void start() {
+        follow();
+        started = true;
+        if (service != null) {
+            service.start();
+        }
+    }
+
+    @Override
+    public void documentsChanged(Configuration documents) {
+        if (isOn() || service != null) {
+            worker.execute(this::follow);
+        }
+    }
+
+    private synchronized void follow() {
+        TlsConfig now = tls.get();
+        if (service == null && now.acme().isPresent() && context != null && !closed) {
+            var made = (AcmeService) factory.apply(now);
+            if (replacing) {
+                made.replacesAnother();
+            }
+            made.open(context);
+            if (started) {
+                made.start();
+            }
+            service = made;
+        }
+        AcmeService running = service;
+        if (running != null) {
+            now.acme().ifPresent(acme -> running.contact(acme.email()));
+            synchronized (hostsLock) {
+                certificateHostsChanged(hosts);
+            }
+        }
+    }
+
+    private boolean isOn() {
+        return tls.get().acme().isPresent();
+    }
+
+    /** Empty while no certificates are ordered. */
+    Optional<AcmeService> service() {
+        return Optional.ofNullable(isOn() ? service : null);
+    }
+
+    @Override
+    public void certificateHostsChanged(Map<String, Claims> now) {
+        synchronized (hostsLock) {
+            hosts = now;
+            AcmeService running = service;
+            if (running != null) {
+                running.held(isOn() ? now : Map.of());
+            }
+        }
+    }
+
+    @Override
+    public void applied(ProxySpec spec, List<SpecProblem> problems) {
+        AcmeService running = service;
+        if (running != null) {
+            running.applied(AcmeService.answered(spec, problems));
+        }
+    }
+
+    @Override
+    public List<String> certificatesNotReady() {
+        AcmeService running = service;
+        if (running == null) {
+            return isOn() ? List.of("the automatic certificates have not been read yet") : List.of();
+        }
+        return running.notReady();
+    }
+
+    /** Another load balancer takes over the orders. */
+    @Override
+    public void leave() {
+        close();
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        worker.close();
+        AcmeService running = service;
+        if (running != null) {
+            running.close();
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package io.scrimplb.app.acme;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.scrimplb.app.acme.order.AcmeService;
+import io.scrimplb.app.acme.order.RenewalReply;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.seed.io.JsonTrees;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** What operators can do with certificates. Thread-safe. */
+public final class CertificateResources {
+    private final Supplier<Optional<AcmeService>> automatic;
+    private final JsonTrees json = new JsonTrees();
+
+    private CertificateResources(Supplier<Optional<AcmeService>> automatic) {
+        this.automatic = automatic;
+    }
+
+    /** @param automatic empty without {@code acme} in the configuration */
+    public static Resource of(Supplier<Optional<AcmeService>> automatic) {
+        CertificateResources resources = new CertificateResources(automatic);
+        return new Resource("POST", "/api/v1/certificates/{name}/renew", Access.OPERATE, resources::renew);
+    }
+
+    private Reply renew(AdminRequest request) throws JsonProcessingException {
+        Optional<AcmeService> service = automatic.get();
+        if (service.isEmpty()) {
+            return Reply.text(404, "this load balancer orders no certificates; its configuration has no 'acme'");
+        }
+        RenewalReply reply;
+        try {
+            reply = service.get().renew(request.variable("name"));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return Reply.text(503, "this load balancer is about to stop; ask another one");
+        }
+        return switch (reply.outcome()) {
+            case ACCEPTED ->
+                Reply.json(200, json.writeValueAsBytes(json.createObjectNode().put("message", reply.message())));
+            case REFUSED -> Reply.text(409, reply.message());
+            case UNKNOWN -> Reply.text(404, reply.message());
+        };
+    }
+}

@@ -1,0 +1,85 @@
+package io.scrimplb.app.acme.order;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.app.core.certificates.PrivateKeys;
+import io.scrimplb.seed.io.JsonTrees;
+import java.net.MalformedURLException;
+import java.net.URI;
+import java.net.URL;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.KeyPair;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.X509EncodedKeySpec;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Comparator;
+
+/**
+ * The account at the authority, one for the whole cluster. {@link #toString} does not show the key.
+ *
+ * @param location its URL at the authority
+ */
+record AcmeAccount(URL location, KeyPair pair, Instant created) {
+    /**
+     * The greater one is used by all load balancers if both sides of a partition made an account: it is the older one.
+     */
+    static final Comparator<AcmeAccount> BETTER = Comparator.comparing(AcmeAccount::created)
+            .reversed()
+            .thenComparing(AcmeAccount::fingerprint, Arrays::compareUnsigned);
+
+    private static final JsonTrees JSON = new JsonTrees();
+
+    private byte[] fingerprint() {
+        return JdkCrypto.sha256(pair.getPublic().getEncoded());
+    }
+
+    /** Identifies the account among load balancers: the beginning of the SHA-256 of its public key. */
+    String shortName() {
+        return Base64.getUrlEncoder()
+                .withoutPadding()
+                .encodeToString(Arrays.copyOf(fingerprint(), IssuedCertificate.SHORT_BYTES));
+    }
+
+    String json() {
+        ObjectNode json = JSON.createObjectNode();
+        json.put("location", location.toString());
+        json.put("created", created.toEpochMilli());
+        json.put("public", Base64.getEncoder().encodeToString(pair.getPublic().getEncoded()));
+        json.put("private", Base64.getEncoder().encodeToString(pair.getPrivate().getEncoded()));
+        return JSON.text(json);
+    }
+
+    /** @throws GeneralSecurityException if the text is no account; the message contains nothing of it */
+    static AcmeAccount read(String text) throws GeneralSecurityException {
+        try {
+            JsonNode json = JSON.readTree(text);
+            KeyFactory factory = KeyFactory.getInstance("EC");
+            KeyPair pair = new KeyPair(
+                    factory.generatePublic(new X509EncodedKeySpec(bytes(json, "public"))),
+                    factory.generatePrivate(new PKCS8EncodedKeySpec(bytes(json, "private"))));
+            if (!PrivateKeys.belongTogether(pair.getPrivate(), pair.getPublic())) {
+                throw new GeneralSecurityException("the keys of the account do not belong together");
+            }
+            return new AcmeAccount(
+                    URI.create(json.path("location").asText()).toURL(),
+                    pair,
+                    Instant.ofEpochMilli(json.path("created").asLong()));
+        } catch (JsonProcessingException | MalformedURLException | RuntimeException e) {
+            throw new GeneralSecurityException("it holds no valid account");
+        }
+    }
+
+    private static byte[] bytes(JsonNode json, String field) {
+        return Base64.getDecoder().decode(json.path(field).asText());
+    }
+
+    @Override
+    public String toString() {
+        return "AcmeAccount[" + location + "]";
+    }
+}

@@ -1,0 +1,241 @@
+package io.scrimplb.app.acme.order;
+
+import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.app.core.certificates.SelfSignedCertificate;
+import io.scrimplb.membership.trust.DerWriter;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.net.MalformedURLException;
+import java.net.ProxySelector;
+import java.net.URI;
+import java.net.URL;
+import java.net.http.HttpClient;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.Optional;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+import org.shredzone.acme4j.AccountBuilder;
+import org.shredzone.acme4j.Login;
+import org.shredzone.acme4j.Order;
+import org.shredzone.acme4j.RenewalInfo;
+import org.shredzone.acme4j.Session;
+import org.shredzone.acme4j.connector.Connection;
+import org.shredzone.acme4j.connector.NetworkSettings;
+import org.shredzone.acme4j.connector.Resource;
+import org.shredzone.acme4j.exception.AcmeException;
+import org.shredzone.acme4j.provider.GenericAcmeProvider;
+import org.shredzone.acme4j.toolbox.JSONBuilder;
+
+/**
+ * The client of the authority, built on acme4j. Each call blocks for some minutes at most. Thread-safe.
+ *
+ * <p>Some parts of acme4j need BouncyCastle, which this program does not include. They are replaced here: the signing
+ * request, and the name of a certificate in renewal information.
+ */
+final class AcmeClient {
+    /** To connect, and again for the response head. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    /** For a request with its whole response. */
+    private static final Duration LONGEST = TIMEOUT.multipliedBy(2);
+
+    /** authorityKeyIdentifier (RFC 5280, 4.2.1.1). */
+    private static final String AUTHORITY_KEY = "2.5.29.35";
+
+    /** extensionRequest (RFC 2985, 5.4.2). */
+    private static final String EXTENSION_REQUEST = "1.2.840.113549.1.9.14";
+
+    private static final int ATTRIBUTES_TAG = 0;
+
+    private final AcmeSettings settings;
+    private volatile String email;
+    private @Nullable Session session;
+
+    AcmeClient(AcmeSettings settings) {
+        this.settings = settings;
+        this.email = settings.email();
+    }
+
+    /**
+     * Creates an account and agrees to the terms of service, which the configuration requires. Returns an existing
+     * account of this key.
+     */
+    AcmeAccount createAccount(KeyPair pair, Instant now) throws AcmeException, IOException {
+        Login login = new AccountBuilder()
+                .addEmail(email)
+                .agreeToTermsOfService()
+                .useKeyPair(pair)
+                .createLogin(session());
+        return new AcmeAccount(login.getAccountLocation(), pair, now);
+    }
+
+    Login login(AcmeAccount account) throws IOException {
+        return session().login(account.location(), account.pair());
+    }
+
+    /**
+     * Whether the authority supports renewal information (RFC 9773). Then an order can name the certificate that it
+     * replaces.
+     */
+    boolean suggestsRenewals() throws AcmeException, IOException {
+        return session().resourceUrlOptional(Resource.RENEWAL_INFO).isPresent();
+    }
+
+    /**
+     * Renewal information of the authority.
+     *
+     * @param again when to ask again; empty if it does not say
+     */
+    record Suggestion(RenewalSchedule.Window window, Optional<Instant> again) {}
+
+    /** When the authority suggests to renew a certificate; empty if it suggests nothing. */
+    Optional<Suggestion> suggestion(AcmeAccount account, IssuedCertificate certificate)
+            throws AcmeException, IOException {
+        Optional<URL> base = session().resourceUrlOptional(Resource.RENEWAL_INFO);
+        Optional<String> name = renewalName(certificate.leaf());
+        if (base.isEmpty() || name.isEmpty()) {
+            return Optional.empty();
+        }
+        String address = base.get().toExternalForm();
+        RenewalInfo info;
+        try {
+            info = login(account)
+                    .bindRenewalInfo(URI.create(address + (address.endsWith("/") ? "" : "/") + name.get())
+                            .toURL());
+        } catch (MalformedURLException e) {
+            throw new AcmeException("the authority's URL for renewal information is not valid", e);
+        }
+        Optional<Instant> again = info.fetch();
+        Instant start = info.getSuggestedWindowStart();
+        Instant end = info.getSuggestedWindowEnd();
+        return end.isBefore(start)
+                ? Optional.empty()
+                : Optional.of(new Suggestion(new RenewalSchedule.Window(start, end), again));
+    }
+
+    /**
+     * The name of a certificate in renewal information (RFC 9773, 4.1): the identifier of the issuer's key and the
+     * serial number, each in base64url. Empty if the certificate has no such identifier.
+     */
+    static Optional<String> renewalName(X509Certificate leaf) {
+        byte[] extension = leaf.getExtensionValue(AUTHORITY_KEY);
+        if (extension == null) {
+            return Optional.empty();
+        }
+        return keyIdentifier(extension).map(key -> {
+            Base64.Encoder encoder = Base64.getUrlEncoder().withoutPadding();
+            return encoder.encodeToString(key) + "."
+                    + encoder.encodeToString(leaf.getSerialNumber().toByteArray());
+        });
+    }
+
+    /**
+     * The element {@code [0]}, which is the first one of a SEQUENCE in an OCTET STRING. All lengths fit into one byte.
+     */
+    private static Optional<byte[]> keyIdentifier(byte[] extension) {
+        int at = 4;
+        if (extension.length < at + 2
+                || extension[0] != 0x04
+                || extension[1] < 0
+                || extension[2] != 0x30
+                || extension[3] < 0
+                || extension[at] != (byte) 0x80) {
+            return Optional.empty();
+        }
+        int length = extension[at + 1];
+        if (length <= 0 || at + 2 + length > extension.length) {
+            return Optional.empty();
+        }
+        byte[] key = new byte[length];
+        System.arraycopy(extension, at + 2, key, 0, length);
+        return Optional.of(key);
+    }
+
+    /**
+     * A signing request in DER (PKCS #10; RFC 2986, 4). Its subject is empty, because the authority takes the host from
+     * the extension (RFC 8555, 7.4).
+     */
+    static byte[] signingRequest(String host, KeyPair pair) {
+        byte[] names = SelfSignedCertificate.alternativeNames(host);
+        byte[] info = DerWriter.bytesOf(writer -> writer.sequence(request -> request.integer(BigInteger.ZERO)
+                .sequence(noSubject -> {})
+                .encoded(pair.getPublic().getEncoded())
+                .explicit(
+                        ATTRIBUTES_TAG,
+                        attributes -> attributes.sequence(attribute -> attribute
+                                .oid(EXTENSION_REQUEST)
+                                .set(values -> values.sequence(extensions -> extensions.sequence(extension -> extension
+                                        .oid(SelfSignedCertificate.SUBJECT_ALTERNATIVE_NAME)
+                                        .octetString(names))))))));
+        return JdkCrypto.signed(pair.getPrivate(), info);
+    }
+
+    /** Replaces acme4j's {@code Order.execute}, which does not compile without classes of BouncyCastle. */
+    static void finalizeOrder(Login login, Order order, byte[] signingRequest) throws AcmeException {
+        JSONBuilder claims = new JSONBuilder();
+        claims.putBase64("csr", signingRequest);
+        try (Connection connection = login.getSession().connect()) {
+            connection.sendSignedRequest(order.getFinalizeLocation(), claims, login);
+        }
+        order.fetch();
+    }
+
+    private synchronized Session session() throws IOException {
+        Session known = session;
+        if (known == null) {
+            known = new Session(settings.directory(), new Provider(trust(settings.authorityRoots())));
+            known.networkSettings().setTimeout(TIMEOUT);
+            known.networkSettings().setProxySelector(ProxySelector.getDefault());
+            session = known;
+        }
+        return known;
+    }
+
+    /** Null to trust the public authorities that the JDK knows. */
+    private static @Nullable SSLContext trust(Optional<Path> roots) throws IOException {
+        if (roots.isEmpty()) {
+            return null;
+        }
+        try {
+            return JdkCrypto.trusting(CertificateFactory.getInstance("X.509")
+                    .generateCertificates(new ByteArrayInputStream(Files.readAllBytes(roots.get()))));
+        } catch (GeneralSecurityException e) {
+            throw new IOException(
+                    "acme.ca " + roots.get() + " cannot be read as PEM certificates: " + e.getMessage(), e);
+        }
+    }
+
+    /** acme4j's generic provider, with trusted roots of our own. */
+    private static final class Provider extends GenericAcmeProvider {
+        private final @Nullable SSLContext trust;
+
+        Provider(@Nullable SSLContext trust) {
+            this.trust = trust;
+        }
+
+        @Override
+        public HttpClient createHttpClient(NetworkSettings network) {
+            HttpClient.Builder builder = HttpClient.newBuilder()
+                    .followRedirects(HttpClient.Redirect.NORMAL)
+                    .connectTimeout(network.getTimeout())
+                    .proxy(network.getProxySelector());
+            if (trust != null) {
+                builder.sslContext(trust);
+            }
+            return new Acme4jHttpClient(builder.build(), LONGEST);
+        }
+    }
+
+    /** Sets the address for an account that is still to be made. */
+    void contact(String address) {
+        email = address;
+    }
+}

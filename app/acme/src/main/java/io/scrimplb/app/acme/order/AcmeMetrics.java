@@ -1,0 +1,46 @@
+package io.scrimplb.app.acme.order;
+
+import io.scrimplb.app.core.metrics.Metrics.Descriptor;
+import io.scrimplb.app.core.metrics.Metrics;
+import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+
+/** The metrics of automatic certificates. Thread-safe. */
+final class AcmeMetrics {
+    static final Descriptor ACME_ORDERS =
+            new Descriptor("scrimp_acme_orders_total", "Finished certificate orders of this load balancer.");
+    private static final Descriptor ACME_LEADS =
+            new Descriptor("scrimp_acme_leads", "1 on the load balancer that orders certificates, 0 on the others.");
+
+    /** The authority signed a certificate. */
+    static final String ISSUED = "issued";
+
+    /** The authority refused. */
+    static final String FAILED = "failed";
+
+    /** The order failed before the authority counted it. */
+    static final String PUT_OFF = "put-off";
+
+    private final Metrics meters;
+    private volatile boolean leads;
+
+    AcmeMetrics(Metrics meters) {
+        this.meters = meters;
+        meters.gauge(ACME_LEADS, () -> leads ? 1 : 0);
+        List.of(ISSUED, FAILED, PUT_OFF).forEach(this::counter);
+    }
+
+    /** @param now whether this load balancer orders certificates */
+    void leads(boolean now) {
+        leads = now;
+    }
+
+    /** @param result {@link #ISSUED}, {@link #FAILED} or {@link #PUT_OFF} */
+    void orderEnded(String result) {
+        counter(result).increment();
+    }
+
+    private LongAdder counter(String result) {
+        return meters.counter(ACME_ORDERS, "result", result);
+    }
+}

@@ -1,0 +1,269 @@
+package io.scrimplb.app.acme.order;
+
+import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.app.core.config.AcmeConfig;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.MalformedURLException;
+import java.net.URI;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import org.shredzone.acme4j.Authorization;
+import org.shredzone.acme4j.Certificate;
+import org.shredzone.acme4j.Login;
+import org.shredzone.acme4j.Order;
+import org.shredzone.acme4j.OrderBuilder;
+import org.shredzone.acme4j.Status;
+import org.shredzone.acme4j.exception.AcmeException;
+import org.shredzone.acme4j.exception.AcmeLazyLoadingException;
+import org.shredzone.acme4j.exception.AcmeProtocolException;
+import org.shredzone.acme4j.exception.AcmeServerException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One order at the authority, from the beginning or from where another load balancer left it, to the certificate (RFC
+ * 8555, 7.4). Blocks for minutes. An interrupt ends it, and the order can be resumed later.
+ */
+final class AcmeOrder {
+    private static final Logger LOG = LoggerFactory.getLogger(AcmeOrder.class);
+
+    /** Time for the authority to prepare the order, and again to sign. */
+    private static final Duration SIGNING = Duration.ofMinutes(2);
+
+    /**
+     * The longest an order takes: creating and removing a DNS record (10 min), validation (2), preparing and signing (2 each),
+     * requests (4).
+     */
+    static final Duration LONGEST = DnsHook.LONGEST
+            .multipliedBy(2)
+            .plus(DomainValidation.LONGEST)
+            .plus(SIGNING.multipliedBy(2))
+            .plusMinutes(4);
+
+    /**
+     * Keys of certificates that the authority is signing. With its key, an order whose connection broke can still be
+     * completed. The keys are only in memory, so after a restart, and on another load balancer, a new order is needed.
+     * Thread-safe.
+     */
+    static final class PendingKeys {
+        private record Pending(String orderUrl, KeyPair pair) {}
+
+        /** By host, one each. */
+        private final Map<String, Pending> keys = new ConcurrentHashMap<>();
+
+        void put(String host, String orderUrl, KeyPair pair) {
+            keys.put(host, new Pending(orderUrl, pair));
+        }
+
+        /** The key of an order; empty if the authority was not asked here to sign it. */
+        Optional<KeyPair> get(String host, String orderUrl) {
+            return Optional.ofNullable(keys.get(host))
+                    .filter(pending -> pending.orderUrl().equals(orderUrl))
+                    .map(Pending::pair);
+        }
+
+        boolean contains(String host) {
+            return keys.containsKey(host);
+        }
+
+        void remove(String host) {
+            keys.remove(host);
+        }
+
+        void keepOnly(Set<String> hosts) {
+            keys.keySet().retainAll(hosts);
+        }
+    }
+
+    private final OrderContext context;
+    private final String host;
+    private final HostRecord record;
+    private final PendingKeys keys;
+    private final Optional<IssuedCertificate> predecessor;
+
+    /**
+     * @param record the history of this host
+     * @param predecessor the certificate to renew
+     */
+    AcmeOrder(
+            OrderContext context,
+            String host,
+            HostRecord record,
+            PendingKeys keys,
+            Optional<IssuedCertificate> predecessor) {
+        this.context = context;
+        this.host = host;
+        this.record = record;
+        this.keys = keys;
+        this.predecessor = predecessor;
+    }
+
+    /** Whether a challenge of our own making can be fetched under the host's name. The authority is not asked. */
+    private boolean arrivesHere() throws OrderFailure, InterruptedException {
+        String token = UUID.randomUUID().toString();
+        var probe = new SharedChallenge.Http(host, token, token + "." + UUID.randomUUID());
+        try {
+            context.show(probe);
+            return context.fetch(probe).outcome() == PreflightCheck.Outcome.OURS;
+        } finally {
+            context.hide(probe);
+        }
+    }
+
+    IssuedCertificate run() throws OrderFailure, InterruptedException {
+        AcmeSettings settings = context.settings();
+        AcmeConfig.Challenge inTurn =
+                DomainValidation.type(settings.challenge(), host, record.streak(), settings.hasDnsProvider());
+        Collection<InetAddress> resolved = List.of();
+        boolean proxied = false;
+        if (settings.check() && inTurn != AcmeConfig.Challenge.DNS_01) {
+            resolved = PreflightCheck.resolve(host);
+            Set<InetAddress> own = context.addresses();
+            Optional<String> objection = PreflightCheck.objection(host, resolved, own);
+            if (objection.isPresent()) {
+                boolean mayUseHttp = settings.challenge() != AcmeConfig.Challenge.TLS_ALPN_01;
+                if (!mayUseHttp || !PreflightCheck.mayBeProxied(resolved, own) || !arrivesHere()) {
+                    throw OrderFailure.local(objection.get());
+                }
+                // A proxy that ends TLS does not pass TLS-ALPN-01 on.
+                proxied = true;
+            }
+        }
+        AcmeConfig.Challenge type = proxied ? AcmeConfig.Challenge.HTTP_01 : inTurn;
+        try {
+            AcmeAccount account = account();
+            try {
+                Login login = context.authority().login(account);
+                Order order = order(login);
+                boolean resumed =
+                        record.order().equals(Optional.of(order.getLocation().toString()));
+                for (Authorization authorization : order.getAuthorizations()) {
+                    new DomainValidation(context, host, type, resolved).run(authorization, resumed);
+                }
+                return finish(login, order);
+            } catch (AcmeServerException e) {
+                if (OrderFailure.accountUnknown(e)) {
+                    context.accountLost(account);
+                }
+                throw e;
+            }
+        } catch (AcmeServerException e) {
+            // If the certificate may be signed already, the same order is tried again before a new one is made.
+            throw OrderFailure.of(e, context.now()).resumable(keys.contains(host));
+        } catch (AcmeException | AcmeLazyLoadingException | AcmeProtocolException | IOException e) {
+            LOG.debug("an order for {} stopped", host, e);
+            throw OrderFailure.of(e, context.now()).resumable(true);
+        }
+    }
+
+    private AcmeAccount account() throws AcmeException, IOException, OrderFailure, InterruptedException {
+        try {
+            return context.account();
+        } catch (AcmeServerException e) {
+            throw OrderFailure.of(e, context.now()).forAllHosts().resumable(true);
+        }
+    }
+
+    /** Resumes the order that is under way if possible, else makes a new one. */
+    private Order order(Login login) throws AcmeException, IOException, InterruptedException {
+        Optional<Order> underWay = resume(login);
+        if (underWay.isPresent()) {
+            LOG.info("resuming the order for {}", host);
+            return underWay.get();
+        }
+        Optional<String> replaces = context.authority().suggestsRenewals()
+                ? predecessor.flatMap(old -> AcmeClient.renewalName(old.leaf()))
+                : Optional.empty();
+        Order order;
+        try {
+            OrderBuilder builder = login.newOrder().domain(host);
+            replaces.ifPresent(builder::replaces);
+            order = builder.create();
+        } catch (AcmeServerException e) {
+            if (replaces.isEmpty() || !OrderFailure.worthANewOrder(e)) {
+                throw e;
+            }
+            LOG.debug("the authority refused an order for {} that names its predecessor: {}", host, e.getMessage());
+            order = login.newOrder().domain(host).create();
+        }
+        context.ordered(host, order.getLocation().toString());
+        return order;
+    }
+
+    private Optional<Order> resume(Login login) throws AcmeException {
+        if (record.order().isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            Order order = login.bindOrder(URI.create(record.order().get()).toURL());
+            order.fetch();
+            boolean usable = isUsable(
+                    order.getStatus(),
+                    keys.get(host, order.getLocation().toString()).isPresent());
+            boolean sameHost = order.getIdentifiers().size() == 1
+                    && order.getIdentifiers().get(0).getDomain().equals(host);
+            boolean inTime = order.getExpires().map(context.now()::isBefore).orElse(true);
+            return usable && sameHost && inTime ? Optional.of(order) : Optional.empty();
+        } catch (AcmeServerException | AcmeProtocolException | MalformedURLException | IllegalArgumentException e) {
+            LOG.debug("the order for {} cannot be resumed: {}", host, e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Whether an order can still lead to a certificate here.
+     *
+     * @param keyHere whether this load balancer has the key for the certificate
+     */
+    static boolean isUsable(Status status, boolean keyHere) {
+        return switch (status) {
+            case PENDING, READY -> true;
+            case PROCESSING, VALID -> keyHere;
+            default -> false;
+        };
+    }
+
+    private IssuedCertificate finish(Login login, Order order)
+            throws AcmeException, OrderFailure, InterruptedException {
+        order.fetch();
+        String url = order.getLocation().toString();
+        Optional<KeyPair> kept = keys.get(host, url);
+        boolean finalized =
+                kept.isPresent() && isUsable(order.getStatus(), true) && !isUsable(order.getStatus(), false);
+        if (finalized || order.waitUntilReady(SIGNING) == Status.READY) {
+            KeyPair pair = kept.orElseGet(JdkCrypto::generate);
+            if (!finalized) {
+                keys.put(host, url, pair);
+                AcmeClient.finalizeOrder(login, order, AcmeClient.signingRequest(host, pair));
+            }
+            if (order.waitForCompletion(SIGNING) == Status.VALID) {
+                IssuedCertificate certificate = certificate(order, pair);
+                keys.remove(host);
+                return certificate;
+            }
+        }
+        // The order may even be valid, if another load balancer finalized it; the key is there then.
+        String why = order.getError().map(OrderFailure::text).orElse("the order ended as " + order.getStatus());
+        throw OrderFailure.authority(why)
+                .resumable(isUsable(order.getStatus(), keys.get(host, url).isPresent()));
+    }
+
+    private IssuedCertificate certificate(Order order, KeyPair pair) throws AcmeException, OrderFailure {
+        Certificate signed = order.getCertificate();
+        signed.download();
+        try {
+            return IssuedCertificate.checked(host, signed.getCertificateChain(), pair.getPrivate());
+        } catch (GeneralSecurityException e) {
+            throw OrderFailure.authority("the certificate from the authority is not usable: " + e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,295 @@
+package io.scrimplb.app.acme.order;
+
+import io.scrimplb.app.core.certificates.CertificateRegistry;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.app.core.process.ClockSteps;
+import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Member;
+import io.scrimplb.proxy.spec.ChallengeSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.SpecProblem;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Automatic certificates on one load balancer: the entry to this package. All methods can be called from any thread and,
+ * but for {@link #renew}, return at once; events are handled on the event thread.
+ */
+public final class AcmeService implements Feature {
+    /** Topic of the messages that load balancers send each other about certificates. */
+    static final String TOPIC = "acme";
+
+    private static final Logger LOG = LoggerFactory.getLogger(AcmeService.class);
+
+    private static final Duration TICK = Duration.ofMillis(250);
+
+    /** How often to retry failed writes, and to look for things to forget. */
+    private static final Duration PRUNE_INTERVAL = Duration.ofMinutes(1);
+
+    /** Checks for other load balancers at a time. Each takes some seconds at most, see {@link PreflightCheck}. */
+    private static final int MAX_CHECKS = 8;
+
+    private final AcmeSettings settings;
+    private final Peers peers;
+    private final Topic<SharingMessage> topic;
+    private final AcmeState state;
+    private final AcmeClient client;
+    private final CertificatePublisher publisher;
+    private final CertificateSharing sharing;
+    private final CertificateOrders orders;
+    private final EarlyRenewals renewals;
+    private final PreflightCheck check = new PreflightCheck();
+
+    private final AcmeWorkers workers = new AcmeWorkers(Worker::named);
+    private final Problems problems = new Problems();
+
+    private final CertificateWait wait = new CertificateWait(System::nanoTime);
+
+    /** Only for the event thread. */
+    private final ClockSteps clockSteps;
+
+    private Instant prunedAt = Instant.EPOCH;
+    private int checks;
+
+    /**
+     * @param registry gets certificates and challenges: those from disk in {@link #open}, others later on the event thread
+     */
+    public AcmeService(AcmeSettings settings, CertificateRegistry registry, Metrics meters, Peers peers, Clock clock) {
+        this.settings = settings;
+        this.peers = peers;
+        this.topic = peers.topic(TOPIC, SharingCodec.of(settings.authorityName()));
+        this.clockSteps = new ClockSteps(clock.instant(), System.nanoTime());
+        this.state = new AcmeState(
+                new StateDirectory(settings.state())
+                        .below("acme")
+                        .below(settings.authorityName())
+                        .forThisProcessAlone(),
+                clock);
+        this.publisher = new CertificatePublisher(registry, state, settings);
+        this.sharing = new CertificateSharing(state, topic, this::ownAddresses, this::checkForOther);
+        this.client = new AcmeClient(settings);
+        OrderContext context = new OrderContext(settings, client, check, state, sharing, publisher, workers);
+        this.renewals = new EarlyRenewals(state, context);
+        this.orders = new CertificateOrders(context, state, sharing, publisher, workers, new AcmeMetrics(meters));
+    }
+
+    /** Reads the certificates from disk, and publishes them. */
+    @Override
+    public void open(FeatureContext context) {
+        LOG.info("certificates are ordered at {} and kept in {}", settings.directory(), settings.state());
+        state.load();
+        wait.restart();
+        if (!state.certificates().validHosts(state.now()).isEmpty()) {
+            wait.shorten();
+        }
+        publisher.refresh();
+        // Problems of a single certificate are on the registry instead.
+        context.addProblems(problems);
+        // On the cluster's thread: the wait must have begun when the routing says that it is settled.
+        peers.watch(Runnable::run, this::viewChanged);
+        topic.subscribe(workers.events(), this::received);
+    }
+
+    @Override
+    public void start() {
+        workers.events().every(Duration.ZERO, TICK, this::tick);
+    }
+
+    /** Replaces the e-mail address, which the authority may have refused. An account that exists keeps its address. */
+    public void contact(String email) {
+        client.contact(email);
+    }
+
+    /** This process takes the clients of another one, which had no other certificates than those on the disk. */
+    public void replacesAnother() {
+        wait.shorten();
+    }
+
+    private void viewChanged(PeerView view) {
+        wait.viewChanged(!view.others().isEmpty());
+        workers.events().execute(() -> {
+            sharing.view(view);
+            updateAwaited();
+        });
+        workers.events().execute(wait::viewHandled);
+    }
+
+    private void received(Member from, SharingMessage message) {
+        if (sharing.received(from.id(), message)) {
+            publisher.markStale();
+            publisher.publishChallenges();
+        }
+        updateAwaited();
+    }
+
+    /** @param hosts that applications hold at TLS listeners, in lower case, with the rights of their owners; only these get certificates */
+    public void held(Map<String, Claims> hosts) {
+        Map<String, Claims> now = Map.copyOf(hosts);
+        workers.events().execute(() -> publisher.held(now));
+    }
+
+    /** @param challenges that the proxy answers now */
+    public void applied(Collection<ChallengeSpec> challenges) {
+        List<ChallengeSpec> now = List.copyOf(challenges);
+        workers.events().execute(() -> {
+            state.challenges().shown(now);
+            sharing.challengesShown();
+            updateAwaited();
+        });
+    }
+
+    /**
+     * The challenges of a spec that the proxy answers.
+     *
+     * @param problems what the proxy left out
+     */
+    public static List<ChallengeSpec> answered(ProxySpec spec, List<SpecProblem> problems) {
+
+        return spec.tls().challenges().stream()
+                .filter(challenge -> problems.stream().noneMatch(problem -> concerns(problem, challenge)))
+                .toList();
+    }
+
+    private static boolean concerns(SpecProblem problem, ChallengeSpec challenge) {
+        if (challenge instanceof ChallengeSpec.TlsAlpn alpn) {
+            return problem.concerns(SpecProblem.Kind.TLS_CHALLENGE, alpn.host())
+                    || problem.concerns(
+                            SpecProblem.Kind.CERTIFICATE, alpn.certificate().name());
+        }
+        return problem.concerns(SpecProblem.Kind.HTTP_CHALLENGE, ((ChallengeSpec.Http) challenge).token());
+    }
+
+    /**
+     * Why clients should not be sent here yet; empty if they can be. This load balancer is ready when all others have
+     * sent their certificates, and after the limit of {@link CertificateWait} in any case. Then it stays ready.
+     */
+    public List<String> notReady() {
+        return wait.tryToEnd()
+                ? List.of()
+                : List.of("certificates are still being fetched from the other load balancers");
+    }
+
+    /** Orders a new certificate before its time, or a missing one without a pause. Blocks for a moment. */
+    public RenewalReply renew(String host) throws InterruptedException {
+        return workers.call(() -> renewals.request(host));
+    }
+
+    private void tick() {
+        Instant now = state.now();
+        clockSteps.next(now, System.nanoTime()).ifPresent(step -> {
+            state.members().clockSet(step);
+            prunedAt = Instant.EPOCH;
+        });
+        if (!now.isBefore(prunedAt.plus(PRUNE_INTERVAL))) {
+            prunedAt = now;
+            state.saveAgain();
+            state.prune();
+            // The operator's files may have changed, or a certificate may have expired.
+            publisher.markStale();
+        }
+        state.saveLedger();
+        sharing.tick();
+        publisher.refreshIfStale();
+        orders.tick();
+        updateProblems();
+        updateAwaited();
+    }
+
+    /** Publishes the received certificates before this load balancer counts as ready. */
+    private void updateAwaited() {
+        boolean viewed = !state.members().self().isEmpty();
+        boolean anyone = !viewed
+                || !state.members().awaited(state.now()).isEmpty()
+                || (state.members().missesOne() && !wait.isShortened());
+        if (!anyone && wait.isAwaiting()) {
+            publisher.refreshIfStale();
+        }
+        wait.awaiting(anyone);
+    }
+
+    private void updateProblems() {
+        List<String> messages = new ArrayList<>();
+        state.certificates().diskProblem().ifPresent(messages::add);
+        state.writeProblem().ifPresent(messages::add);
+        List<String> silent = state.members().nonParticipants(state.now());
+        if (!silent.isEmpty()) {
+            messages.add(silent.size() + " load balancers, such as " + silent.get(0)
+                    + ", do not take part in automatic certificates: they need the same 'acme' in their configuration");
+        }
+        problems.set("acme", messages);
+    }
+
+    private Set<InetAddress> ownAddresses() {
+        Set<InetAddress> own = new HashSet<>();
+        peers.view().ifPresent(view -> own.add(view.self().address().getAddress()));
+        try {
+            NetworkInterface.networkInterfaces()
+                    .flatMap(NetworkInterface::inetAddresses)
+                    .filter(address -> !address.isLoopbackAddress() && !address.isLinkLocalAddress())
+                    .forEach(own::add);
+        } catch (SocketException e) {
+            LOG.debug("the addresses of this machine cannot be read: {}", e.toString());
+        }
+        return own;
+    }
+
+    /** Fetches a challenge for another load balancer. */
+    private void checkForOther(SharingMessage.CheckRequest request, Consumer<PreflightCheck.Result> answer) {
+        if (checks >= MAX_CHECKS) {
+            answer.accept(new PreflightCheck.Result(PreflightCheck.Outcome.UNKNOWN, "too many checks at a time"));
+            return;
+        }
+        checks++;
+        workers.start(state.now(), task -> {
+            PreflightCheck.Result result =
+                    new PreflightCheck.Result(PreflightCheck.Outcome.UNKNOWN, "the check was interrupted");
+            try {
+                result = check.fetch(request.challenge(), request.port());
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            } finally {
+                PreflightCheck.Result found = result;
+                workers.events().execute(() -> {
+                    checks--;
+                    answer.accept(found);
+                });
+            }
+        });
+    }
+
+    /** Closes, so that another load balancer takes over the orders. */
+    @Override
+    public void leave() {
+        close();
+    }
+
+    /** Stops all orders. Another load balancer resumes them, or this one after a restart. Idempotent. */
+    @Override
+    public void close() {
+        workers.close(orders::close, () -> {
+            state.saveLedger();
+            state.close();
+        });
+    }
+}

@@ -1,0 +1,293 @@
+package io.scrimplb.app.acme.order;
+
+import io.scrimplb.app.core.config.AcmeConfig;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+import org.shredzone.acme4j.exception.AcmeException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts the orders that are due, as long as this load balancer is the one that orders. Also asks the authority when it
+ * suggests to renew certificates. Only for the event thread.
+ */
+final class CertificateOrders {
+    private static final Logger LOG = LoggerFactory.getLogger(CertificateOrders.class);
+
+    /** Orders at a time. An authority may take minutes for each, and should not get a hundred at once. */
+    static final int AT_ONCE = 4;
+
+    /** How often to ask for renewal information if the authority does not say (RFC 9773, 4.3.2). */
+    private static final Duration ASK = Duration.ofHours(6);
+
+    private static final Duration SHORTEST_ASK = Duration.ofMinutes(1);
+    private static final Duration LONGEST_ASK = Duration.ofDays(1);
+
+    private final OrderContext context;
+    private final AcmeState state;
+    private final CertificateSharing sharing;
+    private final CertificatePublisher publisher;
+    private final AcmeWorkers workers;
+    private final AcmeMetrics metrics;
+    private final SplittableRandom random = new SplittableRandom();
+
+    /** Orders under way, by host. */
+    private final Map<String, AcmeWorkers.BlockingTask> running = new HashMap<>();
+
+    /** When to ask for renewal information again, by host. */
+    private final Map<String, Instant> askAgain = new HashMap<>();
+
+    private AcmeWorkers.@Nullable BlockingTask asking;
+    private boolean leads;
+    private boolean closed;
+
+    /** Whether the state directory could be written. Tested before the first order. */
+    private boolean diskWorks;
+
+    CertificateOrders(
+            OrderContext context,
+            AcmeState state,
+            CertificateSharing sharing,
+            CertificatePublisher publisher,
+            AcmeWorkers workers,
+            AcmeMetrics metrics) {
+        this.context = context;
+        this.state = state;
+        this.sharing = sharing;
+        this.publisher = publisher;
+        this.workers = workers;
+        this.metrics = metrics;
+    }
+
+    /** Starts the orders that are due. Stops all if another load balancer orders now. */
+    void tick() {
+        if (closed) {
+            return;
+        }
+        Instant now = state.now();
+        stopOverdue(now);
+        boolean leader = state.members()
+                .leader(now)
+                .filter(state.members().self()::equals)
+                .isPresent();
+        if (leader != leads) {
+            leads = leader;
+            metrics.leads(leader);
+            LOG.info(leader ? "this load balancer orders certificates" : "another load balancer orders certificates");
+        }
+        if (!leader) {
+            // The new leader resumes the orders.
+            running.values().removeIf(AcmeWorkers.BlockingTask::stop);
+            return;
+        }
+        if (!state.members().awaited(now).isEmpty()) {
+            // Another load balancer may already have the certificates that are missing here.
+            return;
+        }
+        for (String host :
+                RenewalSchedule.due(state.wanted().hosts(), renewals(), state.ledger(), running.keySet(), now)) {
+            if (running.size() >= AT_ONCE) {
+                break;
+            }
+            if (isRecordInUse(host)) {
+                continue;
+            }
+            Optional<String> problem = diskWorks ? Optional.empty() : state.checkWritable();
+            diskWorks = problem.isEmpty();
+            if (problem.isPresent()) {
+                // Each restart would forget the certificate and order it again.
+                failed(host, OrderFailure.local(problem.get()).forAllHosts());
+                publisher.markStale();
+                break;
+            }
+            order(host);
+        }
+        askForRenewalInfo(now);
+    }
+
+    /** An order that hangs, in a connection or a hook, makes room for others. It can be resumed later. */
+    private void stopOverdue(Instant now) {
+        for (Map.Entry<String, AcmeWorkers.BlockingTask> entry : List.copyOf(running.entrySet())) {
+            if (entry.getValue().exceeds(AcmeOrder.LONGEST, now)) {
+                boolean counts = !entry.getValue().stopped();
+                entry.getValue().stop();
+                running.remove(entry.getKey());
+                if (counts) {
+                    String reason = "the order did not end within " + AcmeOrder.LONGEST.toMinutes() + " minutes";
+                    failed(entry.getKey(), OrderFailure.local(reason).forAllHosts());
+                    publisher.markStale();
+                }
+            }
+        }
+        if (asking != null && asking.exceeds(AcmeOrder.LONGEST, now)) {
+            asking.stop();
+            asking = null;
+        }
+    }
+
+    /**
+     * A wildcard and its parent domain need the same DNS record. Some hooks keep only one value of it, and remove it as
+     * a whole. So with a hook these two are ordered one after the other.
+     */
+    private boolean isRecordInUse(String host) {
+        return context.settings().challenge() == AcmeConfig.Challenge.DNS_01
+                && !context.settings().hasDnsProvider()
+                && running.keySet().stream()
+                        .anyMatch(other -> DomainValidation.record(other).equals(DomainValidation.record(host)));
+    }
+
+    private Map<String, Instant> renewals() {
+        Map<String, Instant> renewals = new HashMap<>();
+        for (IssuedCertificate certificate : state.certificates().all()) {
+            renewals.put(
+                    certificate.host(),
+                    RenewalSchedule.renewalTime(
+                            certificate.notBefore(),
+                            certificate.notAfter(),
+                            state.ledger().host(certificate.host()).window(),
+                            certificate.chance()));
+        }
+        return renewals;
+    }
+
+    private void order(String host) {
+        AcmeOrder order = new AcmeOrder(
+                context,
+                host,
+                state.ledger().host(host),
+                state.pendingKeys(),
+                state.certificates().certificate(host));
+        running.put(host, workers.start(state.now(), task -> run(host, order, task)));
+    }
+
+    private void run(String host, AcmeOrder order, AcmeWorkers.BlockingTask task) {
+        try {
+            IssuedCertificate certificate = order.run();
+            // Kept even if another load balancer orders by now.
+            workers.events().execute(() -> {
+                running.remove(host, task);
+                issued(certificate);
+                publisher.markStale();
+            });
+        } catch (OrderFailure e) {
+            workers.events().execute(() -> ended(host, task, () -> failed(host, e)));
+        } catch (InterruptedException e) {
+            workers.events().execute(() -> ended(host, task, () -> {}));
+        } catch (RuntimeException | Error e) {
+            LOG.error("an order for {} failed unexpectedly; please report this", host, e);
+            workers.events()
+                    .execute(() -> ended(host, task, () -> failed(host, OrderFailure.local("unexpected error: " + e))));
+        }
+    }
+
+    private void ended(String host, AcmeWorkers.BlockingTask task, Runnable failed) {
+        running.remove(host, task);
+        if (!task.stopped()) {
+            failed.run();
+        }
+        publisher.markStale();
+    }
+
+    private void issued(IssuedCertificate certificate) {
+        if (!state.add(certificate)) {
+            failed(
+                    certificate.host(),
+                    OrderFailure.authority("the new certificate from the authority is no newer than the present one"));
+            return;
+        }
+        state.ledger()
+                .succeeded(
+                        certificate.host(),
+                        Duration.between(certificate.notBefore(), certificate.notAfter()),
+                        state.now());
+        askAgain.remove(certificate.host());
+        // Before the ledger, which tells the others that this host needs no order.
+        sharing.send(certificate);
+        context.saveLedgerOf(certificate.host());
+        metrics.orderEnded(AcmeMetrics.ISSUED);
+        LOG.info(
+                "{} has a certificate of {}, valid until {}",
+                certificate.host(),
+                certificate.leaf().getIssuerX500Principal().getName(),
+                certificate.notAfter());
+    }
+
+    private void failed(String host, OrderFailure failure) {
+        state.ledger().failed(host, failure, state.now(), random.nextDouble());
+        context.saveLedgerOf(host);
+        metrics.orderEnded(failure.kind() == OrderFailure.Kind.AUTHORITY ? AcmeMetrics.FAILED : AcmeMetrics.PUT_OFF);
+        LOG.warn(
+                "cannot {} the certificate of {}: {}; next attempt at {}",
+                state.certificates().certificate(host).isPresent() ? "renew" : "order",
+                host,
+                failure.reason(),
+                state.ledger().nextAttempt(host, state.now()));
+    }
+
+    /** Asks about one certificate whose turn has come. */
+    private void askForRenewalInfo(Instant now) {
+        if (asking != null || state.account().isEmpty()) {
+            return;
+        }
+        AcmeAccount account = state.account().get();
+        for (String host : state.wanted().hosts()) {
+            Optional<IssuedCertificate> certificate = state.certificates().certificate(host);
+            if (certificate.isPresent()
+                    && !askAgain.getOrDefault(host, Instant.EPOCH).isAfter(now)) {
+                // The answer may replace this time.
+                askAgain.put(host, now.plus(ASK));
+                asking = workers.start(now, task -> ask(account, certificate.get(), task));
+                return;
+            }
+        }
+    }
+
+    private void ask(AcmeAccount account, IssuedCertificate certificate, AcmeWorkers.BlockingTask task) {
+        Optional<AcmeClient.Suggestion> answer = Optional.empty();
+        try {
+            answer = context.authority().suggestion(account, certificate);
+        } catch (AcmeException | IOException | RuntimeException e) {
+            LOG.debug("no renewal information for {}: {}", certificate.host(), e.toString());
+        }
+        Optional<AcmeClient.Suggestion> suggestion = answer;
+        workers.events().execute(() -> {
+            if (!task.stopped()) {
+                asking = null;
+                suggested(certificate, suggestion);
+            }
+        });
+    }
+
+    private void suggested(IssuedCertificate certificate, Optional<AcmeClient.Suggestion> suggestion) {
+        String host = certificate.host();
+        Instant now = state.now();
+        Instant again = suggestion.flatMap(AcmeClient.Suggestion::again).orElse(now.plus(ASK));
+        Instant earliest = now.plus(SHORTEST_ASK);
+        Instant latest = now.plus(LONGEST_ASK);
+        askAgain.put(host, again.isBefore(earliest) ? earliest : again.isAfter(latest) ? latest : again);
+        Optional<RenewalSchedule.Window> window = suggestion.map(AcmeClient.Suggestion::window);
+        boolean current = state.certificates().certificate(host).equals(Optional.of(certificate));
+        if (current
+                && window.isPresent()
+                && !window.equals(state.ledger().host(host).window())) {
+            state.ledger().suggested(host, window.get(), now);
+            context.saveLedgerOf(host);
+        }
+    }
+
+    /** Stops all orders and starts no more. A certificate that is signed by now is still kept. */
+    void close() {
+        closed = true;
+        running.values().forEach(AcmeWorkers.BlockingTask::stop);
+        if (asking != null) {
+            asking.stop();
+        }
+    }
+}

@@ -1,0 +1,227 @@
+package io.scrimplb.app.acme.order;
+
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The ordered certificates that this load balancer has, in memory and on disk. Each is one PEM file with its key. A
+ * certificate that cannot be written is used all the same, and written later. Not thread-safe.
+ */
+final class CertificateStore {
+    private static final Logger LOG = LoggerFactory.getLogger(CertificateStore.class);
+
+    private static final String ENDING = ".pem";
+    private static final String WILDCARD = "*";
+
+    /** Stands for the wildcard in file names. It is allowed in every file system and in no host name. */
+    private static final String WILDCARD_ON_DISK = "+";
+
+    /** A certificate of an unwanted host is kept for this time after it expired. */
+    private static final Duration KEPT = Duration.ofDays(7);
+
+    /** Those of all wanted hosts, and as many of hosts that are not wanted at the moment. */
+    static final int MAX_CERTIFICATES = 2 * WantedCertificates.MAX_HOSTS;
+
+    /** When there are more, the oldest is forgotten. Another load balancer then offers it once more. */
+    static final int MAX_REJECTED = 500;
+
+    private final StateDirectory directory;
+    private final int most;
+    private final SortedMap<String, IssuedCertificate> certificates = new TreeMap<>();
+
+    /**
+     * Short names of certificates that were worse than another one, so that they are not offered again. The latest is
+     * last.
+     */
+    private final Set<String> rejected = new LinkedHashSet<>();
+
+    /** Hosts whose certificate is not on disk, with the reason. */
+    private final Map<String, String> unsaved = new HashMap<>();
+
+    CertificateStore(StateDirectory directory) {
+        this(directory, MAX_CERTIFICATES);
+    }
+
+    /** @param most certificates to keep; more than are ever wanted */
+    CertificateStore(StateDirectory directory, int most) {
+        this.directory = directory;
+        this.most = most;
+    }
+
+    /**
+     * Reads all files.
+     *
+     * @return what could not be read, one line each
+     */
+    List<String> load() {
+        List<String> problems = new ArrayList<>();
+        try {
+            for (String name : directory.names(ENDING)) {
+                String host = name.substring(0, name.length() - ENDING.length()).replace(WILDCARD_ON_DISK, WILDCARD);
+                try {
+                    Optional<String> text = directory.read(name);
+                    if (text.isPresent()) {
+                        certificates.put(host, IssuedCertificate.read(host, text.get()));
+                    }
+                } catch (IOException | GeneralSecurityException e) {
+                    problems.add(directory.path().resolve(name) + " is not used: " + IoErrorText.text(e));
+                }
+            }
+        } catch (IOException e) {
+            problems.add(directory.path() + " cannot be read: " + IoErrorText.text(e));
+        }
+        return problems;
+    }
+
+    Optional<IssuedCertificate> certificate(String host) {
+        return Optional.ofNullable(certificates.get(host));
+    }
+
+    Collection<IssuedCertificate> all() {
+        return certificates.values();
+    }
+
+    /** Hosts with a certificate that is valid now. */
+    Set<String> validHosts(Instant now) {
+        Set<String> valid = new LinkedHashSet<>();
+        for (IssuedCertificate certificate : certificates.values()) {
+            if (!now.isBefore(certificate.notBefore()) && now.isBefore(certificate.notAfter())) {
+                valid.add(certificate.host());
+            }
+        }
+        return valid;
+    }
+
+    /** Short names of the certificates that other load balancers need not send: those that are here come first. */
+    Set<String> known() {
+        Set<String> known = new LinkedHashSet<>();
+        certificates.values().forEach(certificate -> known.add(certificate.shortName()));
+        known.addAll(rejected);
+        return known;
+    }
+
+    /**
+     * Keeps a certificate if it is better than the present one for its host.
+     *
+     * @param wanted hosts whose certificates are never removed to make room
+     * @return whether it was kept
+     */
+    boolean add(IssuedCertificate candidate, Set<String> wanted) {
+        IssuedCertificate present = certificates.get(candidate.host());
+        if (candidate.equals(present)) {
+            return false;
+        }
+        boolean better = present == null
+                ? certificates.size() < most || makeRoom(candidate, wanted)
+                : IssuedCertificate.BETTER.compare(candidate, present) > 0;
+        if (!better) {
+            reject(candidate);
+            return false;
+        }
+        rejected.remove(candidate.shortName());
+        certificates.put(candidate.host(), candidate);
+        if (present != null) {
+            reject(present);
+        }
+        save(candidate);
+        return true;
+    }
+
+    /** Removes the certificate that expires first among those of unwanted hosts. False if that is the candidate. */
+    private boolean makeRoom(IssuedCertificate candidate, Set<String> wanted) {
+        Optional<IssuedCertificate> first = Stream.concat(certificates.values().stream(), Stream.of(candidate))
+                .filter(one -> !wanted.contains(one.host()))
+                .min(Comparator.comparing(IssuedCertificate::notAfter));
+        if (first.isEmpty() || first.get().equals(candidate)) {
+            return false;
+        }
+        delete(first.get());
+        reject(first.get());
+        return true;
+    }
+
+    private void reject(IssuedCertificate worse) {
+        rejected.add(worse.shortName());
+        if (rejected.size() > MAX_REJECTED) {
+            Iterator<String> eldest = rejected.iterator();
+            eldest.next();
+            eldest.remove();
+        }
+    }
+
+    /** Deletes certificates of unwanted hosts that expired some time ago. */
+    void prune(Set<String> wanted, Instant now) {
+        for (IssuedCertificate certificate : List.copyOf(certificates.values())) {
+            if (!wanted.contains(certificate.host())
+                    && certificate.notAfter().plus(KEPT).isBefore(now)) {
+                delete(certificate);
+            }
+        }
+    }
+
+    private void delete(IssuedCertificate certificate) {
+        certificates.remove(certificate.host());
+        unsaved.remove(certificate.host());
+        try {
+            directory.delete(file(certificate.host()));
+        } catch (IOException e) {
+            LOG.debug("the old certificate of {} stays on disk: {}", certificate.host(), IoErrorText.text(e));
+        }
+    }
+
+    private void save(IssuedCertificate certificate) {
+        try {
+            directory.write(file(certificate.host()), certificate.pem());
+            unsaved.remove(certificate.host());
+        } catch (IOException e) {
+            String why = IoErrorText.text(e);
+            if (!why.equals(unsaved.put(certificate.host(), why))) {
+                LOG.error("the certificate of {} cannot be saved: {}", certificate.host(), why);
+            }
+        }
+    }
+
+    private static String file(String host) {
+        return host.toLowerCase(Locale.ROOT).replace(WILDCARD, WILDCARD_ON_DISK) + ENDING;
+    }
+
+    /** Tries again to write the certificates that could not be written. */
+    void saveAgain() {
+        for (String host : List.copyOf(unsaved.keySet())) {
+            IssuedCertificate certificate = certificates.get(host);
+            if (certificate == null) {
+                unsaved.remove(host);
+            } else {
+                save(certificate);
+            }
+        }
+    }
+
+    /** Says in one line which certificates are not on disk; empty if all are. */
+    Optional<String> diskProblem() {
+        return unsaved.entrySet().stream()
+                .findFirst()
+                .map(first -> unsaved.size() + " certificates, such as that of " + first.getKey()
+                        + ", cannot be saved: " + first.getValue() + "; they are in use, and a restart loses them");
+    }
+}

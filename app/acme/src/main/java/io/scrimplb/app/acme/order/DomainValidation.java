@@ -1,0 +1,209 @@
+package io.scrimplb.app.acme.order;
+
+import io.scrimplb.app.core.config.AcmeConfig;
+import io.scrimplb.app.model.schema.ConfigNames;
+import io.scrimplb.membership.Claims;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Optional;
+import org.shredzone.acme4j.Authorization;
+import org.shredzone.acme4j.Status;
+import org.shredzone.acme4j.challenge.Challenge;
+import org.shredzone.acme4j.challenge.Dns01Challenge;
+import org.shredzone.acme4j.challenge.Http01Challenge;
+import org.shredzone.acme4j.challenge.TlsAlpn01Challenge;
+import org.shredzone.acme4j.exception.AcmeException;
+import org.shredzone.acme4j.exception.AcmeServerException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Proves to the authority that a host is ours (RFC 8555, 7.5.1). It asks the authority to look only when all load
+ * balancers answer the challenge. Blocks.
+ */
+final class DomainValidation {
+    private static final Logger LOG = LoggerFactory.getLogger(DomainValidation.class);
+
+    /** Time for the authority to look. Some do so from several places, one after the other. */
+    static final Duration LONGEST = Duration.ofMinutes(2);
+
+    private static final String RECORD = "_acme-challenge.";
+
+    private final OrderContext context;
+    private final AcmeSettings settings;
+    private final String host;
+    private final AcmeConfig.Challenge type;
+    private final Collection<InetAddress> resolved;
+
+    /** @param resolved addresses of the host; empty if they were not checked */
+    DomainValidation(OrderContext context, String host, AcmeConfig.Challenge type, Collection<InetAddress> resolved) {
+        this.context = context;
+        this.settings = context.settings();
+        this.host = host;
+        this.type = type;
+        this.resolved = resolved;
+    }
+
+    /**
+     * Chooses the type of challenge for a host. Without a configured one, the attempts take HTTP-01, TLS-ALPN-01 and DNS-01 in turn.
+     *
+     * @param streak failures since the last success
+     * @param provider whether {@code acme.dns} is set; otherwise DNS-01 gets no turn
+     */
+    static AcmeConfig.Challenge type(AcmeConfig.Challenge configured, String host, int streak, boolean provider) {
+        if (host.startsWith("*.")) {
+            return AcmeConfig.Challenge.DNS_01;
+        }
+        if (configured != AcmeConfig.Challenge.AUTO) {
+            return configured;
+        }
+        return switch (streak % (provider ? 3 : 2)) {
+            case 0 -> AcmeConfig.Challenge.HTTP_01;
+            case 1 -> AcmeConfig.Challenge.TLS_ALPN_01;
+            default -> AcmeConfig.Challenge.DNS_01;
+        };
+    }
+
+    /** @param resumed whether an earlier attempt has worked on the same order */
+    void run(Authorization authorization, boolean resumed) throws AcmeException, OrderFailure, InterruptedException {
+        authorization.fetch();
+        if (resumed && type == AcmeConfig.Challenge.DNS_01 && authorization.getStatus() != Status.PENDING) {
+            removeLeftover(authorization);
+        }
+        if (authorization.getStatus() == Status.VALID) {
+            // The authority remembers an earlier validation.
+            return;
+        }
+        if (authorization.getStatus() != Status.PENDING) {
+            throw OrderFailure.authority("the authorization is " + authorization.getStatus());
+        }
+        switch (type) {
+            case DNS_01 -> byDns(authorization);
+            case TLS_ALPN_01 -> byAlpn(authorization);
+            case HTTP_01, AUTO -> byHttp(authorization);
+        }
+    }
+
+    private void byHttp(Authorization authorization) throws AcmeException, OrderFailure, InterruptedException {
+        Http01Challenge challenge = offered(authorization, Http01Challenge.class);
+        SharedChallenge.Http shown = new SharedChallenge.Http(host, challenge.getToken(), challenge.getAuthorization());
+        try {
+            context.show(shown);
+            if (settings.check()) {
+                check(shown);
+            }
+            validate(authorization, challenge);
+        } finally {
+            context.hide(shown);
+        }
+    }
+
+    private void check(SharedChallenge.Http shown) throws OrderFailure, InterruptedException {
+        PreflightCheck.Result result = context.fetch(shown);
+        Optional<String> objection = PreflightCheck.objection(host, result, resolved, context.addresses());
+        if (objection.isPresent()) {
+            throw OrderFailure.local(objection.get());
+        }
+        if (result.outcome() == PreflightCheck.Outcome.NOBODY) {
+            LOG.warn(
+                    "http://{} cannot be reached from here ({}); the certificate is ordered all the same, since this may be"
+                            + " due to address translation (NAT)",
+                    host,
+                    result.detail());
+        }
+    }
+
+    private void byAlpn(Authorization authorization) throws AcmeException, OrderFailure, InterruptedException {
+        TlsAlpn01Challenge challenge = offered(authorization, TlsAlpn01Challenge.class);
+        SharedChallenge.Alpn shown = SharedChallenge.Alpn.of(host, challenge.getAcmeValidation());
+        try {
+            context.show(shown);
+            validate(authorization, challenge);
+        } finally {
+            context.hide(shown);
+        }
+    }
+
+    private void byDns(Authorization authorization) throws AcmeException, OrderFailure, InterruptedException {
+        Dns01Challenge challenge = offered(authorization, Dns01Challenge.class);
+        DnsSolver.Proof proof = null;
+        try {
+            proof = prepare(challenge);
+            proof.present();
+            validate(authorization, challenge);
+        } catch (IOException e) {
+            throw OrderFailure.local(String.valueOf(e.getMessage()));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw e;
+        } finally {
+            // A stopped order is resumed by another load balancer, which needs the same record and removes it.
+            if (proof != null && !Thread.currentThread().isInterrupted()) {
+                proof.cleanup();
+            }
+        }
+    }
+
+    /** The earlier attempt may have been stopped while the authority looked at its record. */
+    private void removeLeftover(Authorization authorization) throws InterruptedException {
+        Optional<Dns01Challenge> challenge = authorization.findChallenge(Dns01Challenge.class);
+        try {
+            if (challenge.isPresent()) {
+                prepare(challenge.get()).cleanup();
+            }
+        } catch (IOException e) {
+            LOG.debug("the record of an earlier attempt for {} is not removed: {}", host, e.getMessage());
+        }
+    }
+
+    private DnsSolver.Proof prepare(Dns01Challenge challenge) throws IOException, InterruptedException {
+        Optional<Claims> rights = context.rights(host);
+        return settings.dns()
+                .orElseThrow()
+                .prepare(
+                        record(host),
+                        challenge.getDigest(),
+                        name -> rights.isPresent() && mayWrite(rights.get(), name));
+    }
+
+    /** Whether the holder of a token may cause a TXT record: at one of its domains, or at the name that proves one. */
+    static boolean mayWrite(Claims rights, String name) {
+        String domain = name.startsWith(RECORD) ? name.substring(RECORD.length()) : name;
+        return rights.allowsDomain(name) || rights.allowsDomain(domain);
+    }
+
+    /** The name of the DNS record that proves a host (RFC 8555, 8.4). */
+    static String record(String host) {
+        return RECORD + (host.startsWith("*.") ? host.substring(2) : host);
+    }
+
+    private <T extends Challenge> T offered(Authorization authorization, Class<T> offered) throws OrderFailure {
+        return authorization
+                .findChallenge(offered)
+                .orElseThrow(() -> OrderFailure.authority(
+                        "the authority does not offer " + ConfigNames.of(type) + " for " + host));
+    }
+
+    private static void validate(Authorization authorization, Challenge challenge)
+            throws AcmeException, OrderFailure, InterruptedException {
+        if (challenge.getStatus() == Status.PENDING) {
+            try {
+                challenge.trigger();
+            } catch (AcmeServerException e) {
+                // The load balancer that began the order may have triggered it, and the authority has just finished.
+                challenge.fetch();
+                if (challenge.getStatus() == Status.PENDING) {
+                    throw e;
+                }
+            }
+        }
+        Status status = authorization.waitForCompletion(LONGEST);
+        if (status != Status.VALID) {
+            challenge.fetch();
+            throw OrderFailure.authority(
+                    challenge.getError().map(OrderFailure::text).orElse("the authorization is " + status));
+        }
+    }
+}

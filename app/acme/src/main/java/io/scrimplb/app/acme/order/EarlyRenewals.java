@@ -1,0 +1,65 @@
+package io.scrimplb.app.acme.order;
+
+import io.scrimplb.app.acme.order.RenewalReply.Outcome;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+
+/**
+ * Lets operators renew a certificate before its time, or try a failed order again without waiting. The request is an entry in the
+ * {@link OrderLedger}, so it reaches the load balancer that orders. All limits of the ledger stay in force. Only for the event thread.
+ */
+final class EarlyRenewals {
+    /** Let's Encrypt issues five certificates for the same names in a week. This leaves one for a renewal in time. */
+    static final Duration LEAST_AGE = Duration.ofDays(2);
+
+    /** The same for authorities with short lifetimes: this part of it. */
+    private static final int AGE_PART = 3;
+
+    private final AcmeState state;
+    private final OrderContext context;
+
+    EarlyRenewals(AcmeState state, OrderContext context) {
+        this.state = state;
+        this.context = context;
+    }
+
+    RenewalReply request(String host) {
+        if (!state.wanted().hosts().contains(host)) {
+            return new RenewalReply(
+                    Outcome.UNKNOWN,
+                    "there is no automatic certificate of that name; GET /api/v1/certificates lists all certificates");
+        }
+        Instant now = state.now();
+        Optional<Instant> earliest = state.certificates().certificate(host).map(EarlyRenewals::earliest);
+        // A renewal that failed may be tried again.
+        if (earliest.filter(now::isBefore).isPresent()
+                && state.ledger().host(host).streak() == 0) {
+            return new RenewalReply(
+                    Outcome.REFUSED,
+                    "the certificate of " + host
+                            + " is new, and authorities issue only a few for the same name in a week; it can be renewed from "
+                            + shown(earliest.get()) + " on");
+        }
+        state.ledger().requested(host, now);
+        context.saveLedgerOf(host);
+        Instant next = state.ledger().nextAttempt(host, now);
+        return new RenewalReply(
+                Outcome.ACCEPTED,
+                next.isAfter(now)
+                        ? "the certificate of " + host + " is ordered at " + shown(next)
+                                + "; earlier attempts do not let the authority be asked sooner"
+                        : "the certificate of " + host + " is being ordered; that takes up to a minute");
+    }
+
+    private static Instant earliest(IssuedCertificate certificate) {
+        Duration part = Duration.between(certificate.notBefore(), certificate.notAfter())
+                .dividedBy(AGE_PART);
+        return certificate.notBefore().plus(part.compareTo(LEAST_AGE) < 0 ? part : LEAST_AGE);
+    }
+
+    private static Instant shown(Instant time) {
+        return time.plusSeconds(1).truncatedTo(ChronoUnit.SECONDS);
+    }
+}

@@ -1,0 +1,177 @@
+package io.scrimplb.app.acme.order;
+
+import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.membership.Claims;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.shredzone.acme4j.exception.AcmeException;
+
+/**
+ * What a running order needs from this load balancer and the others. Orders run on threads of their own, while all
+ * state belongs to the event thread, so most methods wait for that thread. All of them wait for a limited time only.
+ * Thread-safe.
+ */
+final class OrderContext {
+    /** Time for all load balancers to answer a challenge. */
+    private static final Duration SHOW_TIMEOUT = Duration.ofSeconds(10);
+
+    /** Time for another load balancer to check a host. It limits itself to less, see {@link PreflightCheck}. */
+    private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(12);
+
+    private final AcmeSettings settings;
+    private final AcmeClient authority;
+    private final PreflightCheck check;
+    private final AcmeState state;
+    private final CertificateSharing sharing;
+    private final CertificatePublisher publisher;
+    private final AcmeWorkers workers;
+    private final Object accountLock = new Object();
+
+    OrderContext(
+            AcmeSettings settings,
+            AcmeClient authority,
+            PreflightCheck check,
+            AcmeState state,
+            CertificateSharing sharing,
+            CertificatePublisher publisher,
+            AcmeWorkers workers) {
+        this.settings = settings;
+        this.authority = authority;
+        this.check = check;
+        this.state = state;
+        this.sharing = sharing;
+        this.publisher = publisher;
+        this.workers = workers;
+    }
+
+    AcmeSettings settings() {
+        return settings;
+    }
+
+    AcmeClient authority() {
+        return authority;
+    }
+
+    Instant now() {
+        return state.now();
+    }
+
+    /** The account of the cluster. Creates and shares one if there is none. */
+    AcmeAccount account() throws AcmeException, IOException, InterruptedException {
+        synchronized (accountLock) {
+            Optional<AcmeAccount> known = workers.call(state::account);
+            if (known.isPresent()) {
+                return known.get();
+            }
+            AcmeAccount created = authority.createAccount(JdkCrypto.generate(), now());
+            return workers.call(() -> {
+                if (state.add(created)) {
+                    sharing.send(created);
+                }
+                return state.account().orElse(created);
+            });
+        }
+    }
+
+    /** The authority does not know the account any more. */
+    void accountLost(AcmeAccount account) {
+        workers.events().execute(() -> {
+            state.loseAccount(account);
+            sharing.sendLostAccounts();
+        });
+    }
+
+    /** An order was made. Saves its URL and sends it to the others, so that any load balancer can resume the order. */
+    void ordered(String host, String orderUrl) throws InterruptedException {
+        workers.call(() -> {
+            state.ledger().ordered(host, orderUrl, now());
+            saveLedgerOf(host);
+            return host;
+        });
+    }
+
+    /** Saves the ledger and sends the entry of a host to the others. Only for the event thread. */
+    void saveLedgerOf(String host) {
+        state.ledgerChanged();
+        state.saveLedger();
+        sharing.sendLedgerOf(host);
+    }
+
+    /**
+     * Lets all load balancers answer a challenge, and waits until they do.
+     *
+     * @throws OrderFailure if one of them does not confirm that in time
+     */
+    void show(SharedChallenge challenge) throws OrderFailure, InterruptedException {
+        // Cancelled at the end in any case, also after an interrupt, so that nobody waits for it any more.
+        CompletableFuture<Void> everywhere = new CompletableFuture<>();
+        try {
+            long revision = workers.call(() -> {
+                long added = state.challenges().add(challenge);
+                sharing.sendChallenges();
+                publisher.publishChallenges();
+                state.challenges().await(challenge, added, everywhere);
+                return added;
+            });
+            try {
+                everywhere.get(SHOW_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            } catch (TimeoutException | ExecutionException e) {
+                String who = workers.call(() -> state.challenges().missing(challenge, revision));
+                throw OrderFailure.local(
+                        who + " did not answer the challenge within " + SHOW_TIMEOUT.toSeconds() + " s");
+            }
+        } finally {
+            everywhere.cancel(false);
+        }
+    }
+
+    /** The challenge is no longer needed. */
+    void hide(SharedChallenge challenge) {
+        workers.events().execute(() -> {
+            state.challenges().remove(challenge);
+            sharing.sendChallenges();
+            publisher.publishChallenges();
+        });
+    }
+
+    /** What the owner of a host may claim; empty if no application holds the host any more. */
+    Optional<Claims> rights(String host) throws InterruptedException {
+        return workers.call(() -> publisher.rights(host));
+    }
+
+    /** Addresses of all load balancers. */
+    Set<InetAddress> addresses() throws InterruptedException {
+        return workers.call(sharing::addresses);
+    }
+
+    /** Fetches a challenge through its public address; from another load balancer if there is one. */
+    PreflightCheck.Result fetch(SharedChallenge.Http challenge) throws InterruptedException {
+        int port = settings.httpPort();
+        CompletableFuture<PreflightCheck.Result> answer = new CompletableFuture<>();
+        try {
+            boolean alone = workers.call(() -> {
+                List<String> others = List.copyOf(state.members().participants().keySet());
+                if (!others.isEmpty()) {
+                    String other = others.get(ThreadLocalRandom.current().nextInt(others.size()));
+                    sharing.requestCheck(other, port, challenge, answer);
+                }
+                return others.isEmpty();
+            });
+            return alone ? check.fetch(challenge, port) : answer.get(CHECK_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException | ExecutionException e) {
+            return new PreflightCheck.Result(PreflightCheck.Outcome.UNKNOWN, "no load balancer checked it");
+        } finally {
+            answer.cancel(false);
+        }
+    }
+}

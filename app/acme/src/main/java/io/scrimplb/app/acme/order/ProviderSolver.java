@@ -1,0 +1,45 @@
+package io.scrimplb.app.acme.order;
+
+import io.scrimplb.app.core.dnsprovider.ChallengeDns;
+import io.scrimplb.app.core.dnsprovider.TxtRecord;
+import java.io.IOException;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Solves DNS-01 through {@code acme.dns}. */
+record ProviderSolver(ChallengeDns dns) implements DnsSolver {
+    private static final Logger LOG = LoggerFactory.getLogger(ProviderSolver.class);
+
+    @Override
+    public Proof prepare(String name, String value, Predicate<String> permitted) throws IOException {
+        TxtRecord record = dns.locate(name, value, permitted);
+        return new Proof() {
+            /** The provider may have the record all the same, if only its response was lost. */
+            private boolean refused;
+
+            @Override
+            public void present() throws IOException, InterruptedException {
+                refused = true;
+                dns.add(record);
+                refused = false;
+                dns.await(record);
+            }
+
+            @Override
+            public void cleanup() throws InterruptedException {
+                try {
+                    dns.remove(record);
+                } catch (IOException e) {
+                    // After a refusal, the failure of the order names the same cause.
+                    if (!refused) {
+                        LOG.warn(
+                                "the TXT record {} cannot be removed; remove it at your provider: {}",
+                                record.name(),
+                                OrderFailure.printable(String.valueOf(e.getMessage())));
+                    }
+                }
+            }
+        };
+    }
+}

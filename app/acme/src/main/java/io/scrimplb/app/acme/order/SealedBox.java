@@ -1,0 +1,103 @@
+package io.scrimplb.app.acme.order;
+
+import io.scrimplb.app.core.certificates.JdkCrypto;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.KeyPair;
+import java.security.PublicKey;
+import java.security.interfaces.ECPublicKey;
+import java.security.spec.X509EncodedKeySpec;
+import java.util.Arrays;
+import java.util.Base64;
+import javax.crypto.Cipher;
+import javax.crypto.KeyAgreement;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * Encrypts a text so that only one load balancer can read it. ECDH with a fresh key and the reader's key (SP 800-56A,
+ * 6.2.2.2) gives a shared secret, one step of SHA-256 (SP 800-56C, 4.1) makes the key from it, and AES-256 in GCM
+ * encrypts.
+ *
+ * <p>Each process makes a new key pair, and sends the public key over the connection on which it proved its role. So
+ * other members cannot read private keys that pass through them. In a cluster without a secret this holds as long as no
+ * member pretends to be a load balancer. Thread-safe.
+ */
+final class SealedBox {
+    private static final int TAG_BITS = 128;
+    private static final int IV_BYTES = 12;
+    private static final String SUITE = "scrimp-acme-1";
+
+    private final KeyPair pair = JdkCrypto.generate();
+
+    /** The public key of this reader: base64 of its SubjectPublicKeyInfo. */
+    String publicKey() {
+        return Base64.getEncoder().encodeToString(pair.getPublic().getEncoded());
+    }
+
+    /** @throws GeneralSecurityException if the text is no public key of the curve P-256 */
+    static PublicKey publicKey(String text) throws GeneralSecurityException {
+        try {
+            PublicKey key = KeyFactory.getInstance("EC")
+                    .generatePublic(new X509EncodedKeySpec(Base64.getDecoder().decode(text)));
+            if (key instanceof ECPublicKey ec && ec.getParams().getOrder().bitLength() == 256) {
+                return key;
+            }
+        } catch (IllegalArgumentException e) {
+            throw new GeneralSecurityException("it is not base64");
+        }
+        throw new GeneralSecurityException("it is no public key of the curve P-256");
+    }
+
+    /** @param context says what the text is, such as the host of a certificate; {@link #open} needs the same one */
+    static String seal(PublicKey reader, String context, String text) {
+        try {
+            KeyPair fresh = JdkCrypto.generate();
+            byte[] from = fresh.getPublic().getEncoded();
+            // The key is used for this message only, so the initialisation vector may always be the same.
+            Cipher cipher = cipher(Cipher.ENCRYPT_MODE, fresh, reader, from, reader.getEncoded(), context);
+            byte[] sealed = cipher.doFinal(text.getBytes(StandardCharsets.UTF_8));
+            ByteBuffer out = ByteBuffer.allocate(1 + from.length + sealed.length);
+            out.put((byte) from.length).put(from).put(sealed);
+            return Base64.getEncoder().encodeToString(out.array());
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this JDK cannot seal with P-256 and AES-GCM", e);
+        }
+    }
+
+    /** @throws GeneralSecurityException if the text was sealed for another reader or context, or was changed */
+    String open(String context, String sealed) throws GeneralSecurityException {
+        byte[] bytes;
+        try {
+            bytes = Base64.getDecoder().decode(sealed);
+        } catch (IllegalArgumentException e) {
+            throw new GeneralSecurityException("it is not base64");
+        }
+        int length = bytes.length == 0 ? 0 : Byte.toUnsignedInt(bytes[0]);
+        if (length == 0 || bytes.length <= 1 + length) {
+            throw new GeneralSecurityException("it is incomplete");
+        }
+        byte[] from = Arrays.copyOfRange(bytes, 1, 1 + length);
+        PublicKey writer = publicKey(Base64.getEncoder().encodeToString(from));
+        Cipher cipher =
+                cipher(Cipher.DECRYPT_MODE, pair, writer, from, pair.getPublic().getEncoded(), context);
+        byte[] text = cipher.doFinal(bytes, 1 + length, bytes.length - 1 - length);
+        return new String(text, StandardCharsets.UTF_8);
+    }
+
+    private static Cipher cipher(int mode, KeyPair own, PublicKey other, byte[] from, byte[] to, String context)
+            throws GeneralSecurityException {
+        KeyAgreement agreement = KeyAgreement.getInstance("ECDH");
+        agreement.init(own.getPrivate());
+        agreement.doPhase(other, true);
+        byte[] counter = {0, 0, 0, 1};
+        byte[] key = JdkCrypto.sha256(
+                counter, agreement.generateSecret(), SUITE.getBytes(StandardCharsets.US_ASCII), from, to);
+        Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+        cipher.init(mode, new SecretKeySpec(key, "AES"), new GCMParameterSpec(TAG_BITS, new byte[IV_BYTES]));
+        cipher.updateAAD(context.getBytes(StandardCharsets.UTF_8));
+        return cipher;
+    }
+}

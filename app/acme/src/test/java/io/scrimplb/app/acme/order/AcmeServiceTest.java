@@ -1,0 +1,122 @@
+package io.scrimplb.app.acme.order;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.certificates.CertificateRegistry;
+import io.scrimplb.app.core.config.AcmeConfig;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.spec.ChallengeSpec;
+import io.scrimplb.proxy.spec.LimitSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.SpecProblem;
+import io.scrimplb.proxy.spec.TimeoutSpec;
+import io.scrimplb.proxy.spec.TlsSpec;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** When a load balancer without certificates is ready. The other one never answers, and nothing is ordered. */
+class AcmeServiceTest {
+    private static final Member SELF = loadBalancer("self");
+    private static final Member OTHER = loadBalancer("other");
+
+    private final Peers peers = new Peers();
+    private AcmeService service;
+
+    @BeforeEach
+    void start(@TempDir Path directory) {
+        AcmeSettings settings = new AcmeSettings(
+                "me@example.com",
+                URI.create("https://authority.invalid/directory"),
+                Optional.empty(),
+                Optional.empty(),
+                AcmeConfig.Challenge.AUTO,
+                false,
+                80,
+                directory);
+        Clock clock = Clock.systemUTC();
+        service = new AcmeService(settings, new CertificateRegistry(clock), new Metrics(), peers, clock);
+        service.open(new FeatureContext());
+        service.start();
+    }
+
+    @AfterEach
+    void stop() {
+        service.close();
+    }
+
+    @Test
+    void theOnlyLoadBalancerIsReadyAtOnce() throws Exception {
+        view(SELF);
+
+        assertThat(service.notReady()).isEmpty();
+    }
+
+    @Test
+    void itWaitsForOneThatIsTakenForGoneBeforeItHasAnswered() throws Exception {
+        view(OTHER, SELF);
+        view(SELF);
+
+        assertThat(service.notReady()).isNotEmpty();
+    }
+
+    @Test
+    void aProcessThatReplacesAnotherDoesNotWaitForOneThatIsGone() throws Exception {
+        service.replacesAnother();
+        view(OTHER, SELF);
+        view(SELF);
+
+        assertThat(service.notReady()).isEmpty();
+    }
+
+    @Test
+    void itWaitsForOneThatAppearsBeforeAnybodyHasAsked() throws Exception {
+        view(SELF);
+        view(OTHER, SELF);
+
+        assertThat(service.notReady()).isNotEmpty();
+    }
+
+    @Test
+    void aChallengeThatTheProxyRefusedIsNotAnswered() {
+        ChallengeSpec good = new ChallengeSpec.Http("good", "good.x");
+        ChallengeSpec bad = new ChallengeSpec.Http("bad", "bad.x");
+        ProxySpec spec = new ProxySpec(
+                1,
+                List.of(),
+                List.of(),
+                List.of(),
+                new TlsSpec(List.of(), List.of(), List.of(good, bad)),
+                LimitSpec.defaults(),
+                TimeoutSpec.defaults(),
+                List.of());
+
+        assertThat(AcmeService.answered(
+                        spec, List.of(new SpecProblem(SpecProblem.Kind.HTTP_CHALLENGE, "bad", "why", false))))
+                .containsExactly(good);
+    }
+
+    private void view(Member... members) throws InterruptedException {
+        peers.viewChanged(new ClusterView(SELF, List.of(members), Set.of()));
+        // It is refused, but only after the event thread has handled the view.
+        service.renew("nobody.test");
+    }
+
+    private static Member loadBalancer(String id) {
+        return new Member(id, id, Role.LOAD_BALANCER, new InetSocketAddress(InetAddress.getLoopbackAddress(), 9999));
+    }
+}

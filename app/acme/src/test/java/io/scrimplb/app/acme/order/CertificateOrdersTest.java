@@ -1,0 +1,112 @@
+package io.scrimplb.app.acme.order;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.scrimplb.app.core.certificates.CertificateRegistry;
+import io.scrimplb.app.core.config.AcmeConfig;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.SimulatedNetwork;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Which orders are started and stopped, with a clock set by the test. */
+class CertificateOrdersTest {
+    private static final String HOST = "shop.example.com";
+
+    @TempDir
+    Path directory;
+
+    private final List<Thread> orderThreads = new CopyOnWriteArrayList<>();
+    private final AcmeWorkers workers = new AcmeWorkers(name -> {
+        Worker worker = Worker.named(name);
+        if (name.equals("acme-order")) {
+            orderThreads.add(worker.submit(Thread::currentThread).join());
+        }
+        return worker;
+    });
+    private volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
+    private AcmeState state;
+
+    @AfterEach
+    void end() {
+        workers.close(() -> {}, () -> {});
+    }
+
+    @Test
+    void anOrderEndsIfTheAuthorityStopsAnswering() throws Exception {
+        try (SilentAuthority authority = new SilentAuthority()) {
+            CertificateOrders orders = orders(AcmeConfig.Challenge.AUTO, authority.directory(), HOST);
+            tick(orders);
+            authority.awaitCalls(1);
+
+            now = now.plus(AcmeOrder.LONGEST).plusSeconds(1);
+            tick(orders);
+
+            assertThat(state.ledger().host(HOST).reason()).contains("did not end within");
+            await().until(() -> orderThreads.stream().noneMatch(Thread::isAlive));
+            now = state.ledger().nextAttempt(HOST, now);
+            tick(orders);
+            authority.awaitCalls(2);
+        }
+    }
+
+    @Test
+    void aHostAndItsWildcardAreOrderedOneAfterTheOtherWithDns() throws Exception {
+        try (SilentAuthority authority = new SilentAuthority()) {
+            tick(orders(AcmeConfig.Challenge.DNS_01, authority.directory(), HOST, "*." + HOST, "b.example.com"));
+            assertThat(orderThreads).hasSize(2);
+            tick(orders(AcmeConfig.Challenge.AUTO, authority.directory(), HOST, "*." + HOST, "b.example.com"));
+            assertThat(orderThreads).hasSize(2 + 3);
+        }
+    }
+
+    private void tick(CertificateOrders orders) throws Exception {
+        workers.call(Executors.callable(orders::tick));
+    }
+
+    private CertificateOrders orders(AcmeConfig.Challenge challenge, URI authority, String... hosts) {
+        AcmeSettings settings = new AcmeSettings(
+                "me@example.com",
+                authority,
+                Optional.empty(),
+                Optional.of(new DnsHook(Path.of("/bin/true"))),
+                challenge,
+                false,
+                80,
+                directory);
+        InstantSource source = () -> now;
+        state = new AcmeState(new StateDirectory(directory), source.withZone(ZoneOffset.UTC));
+        state.wanted(new WantedCertificates(new TreeSet<>(List.of(hosts)), new TreeMap<>()));
+        Peers peers = new Peers();
+        CertificateSharing sharing = new CertificateSharing(
+                state, peers.topic(AcmeService.TOPIC, SharingCodec.of("authority")), Set::of, (probe, answer) -> {});
+        new SimulatedNetwork().join("a", peers).watch(Runnable::run, sharing::view);
+        CertificatePublisher publisher =
+                new CertificatePublisher(new CertificateRegistry(source.withZone(ZoneOffset.UTC)), state, settings);
+        return new CertificateOrders(
+                new OrderContext(
+                        settings, new AcmeClient(settings), new PreflightCheck(), state, sharing, publisher, workers),
+                state,
+                sharing,
+                publisher,
+                workers,
+                new AcmeMetrics(new Metrics()));
+    }
+}

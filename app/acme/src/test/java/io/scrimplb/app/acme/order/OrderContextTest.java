@@ -1,0 +1,77 @@
+package io.scrimplb.app.acme.order;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.certificates.CertificateRegistry;
+import io.scrimplb.app.core.config.AcmeConfig;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.SimulatedNetwork;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import java.net.InetAddress;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class OrderContextTest {
+    @TempDir
+    Path directory;
+
+    private final AcmeWorkers workers = new AcmeWorkers(Worker::named);
+
+    @AfterEach
+    void end() {
+        workers.close(() -> {}, () -> {});
+    }
+
+    @Test
+    void addressesOfAllLoadBalancersAreKnownToOrders() throws Exception {
+        InetAddress own = InetAddress.getByName("203.0.113.7");
+        InetAddress others = InetAddress.getByName("203.0.113.8");
+        AcmeState state = new AcmeState(new StateDirectory(directory), Clock.systemUTC());
+        Peers peers = new Peers();
+        CertificateSharing sharing = new CertificateSharing(
+                state,
+                peers.topic(AcmeService.TOPIC, SharingCodec.of("authority")),
+                () -> Set.of(own),
+                (probe, answer) -> {});
+        SimulatedNetwork network = new SimulatedNetwork();
+        network.join("a", peers).watch(Runnable::run, sharing::view);
+        network.join("b", new Peers());
+        state.members().helloReceived("b", SealedBox.publicKey(new SealedBox().publicKey()), Set.of(others));
+
+        Set<InetAddress> addresses = context(state, sharing).addresses();
+
+        assertThat(PreflightCheck.objection("www.example.com", List.of(own, others), addresses))
+                .isEmpty();
+        assertThat(PreflightCheck.objection(
+                        "www.example.com", List.of(InetAddress.getByName("203.0.113.9")), addresses))
+                .isPresent();
+    }
+
+    private OrderContext context(AcmeState state, CertificateSharing sharing) {
+        AcmeSettings settings = new AcmeSettings(
+                "me@example.com",
+                URI.create("https://authority.invalid"),
+                Optional.empty(),
+                Optional.empty(),
+                AcmeConfig.Challenge.AUTO,
+                true,
+                80,
+                directory);
+        return new OrderContext(
+                settings,
+                new AcmeClient(settings),
+                new PreflightCheck(),
+                state,
+                sharing,
+                new CertificatePublisher(new CertificateRegistry(Clock.systemUTC()), state, settings),
+                workers);
+    }
+}

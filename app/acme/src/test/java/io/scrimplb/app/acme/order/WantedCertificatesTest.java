@@ -1,0 +1,133 @@
+package io.scrimplb.app.acme.order;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class WantedCertificatesTest {
+    @ParameterizedTest
+    @ValueSource(strings = {"shop.example.com", "a.b.c.example.org", "xn--mnchen-3ya.de", "9to5.example.com"})
+    void publicHostNamesAreIssuable(String host) {
+        assertThat(WantedCertificates.refusal(host, false, false)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "localhost",
+                "app.localhost",
+                "printer.local",
+                "10.0.0.7",
+                "[2001:db8::1]",
+                "single",
+                "a_b.example.com",
+                "-a.example.com",
+                "a..example.com",
+                "x.onion",
+                "1.0.0.10.in-addr.arpa",
+                "shop.invalid",
+                "*",
+                "*.com",
+                ""
+            })
+    void otherNamesAreNeverIssuable(String host) {
+        assertThat(WantedCertificates.refusal(host, true, true)).isPresent();
+    }
+
+    @Test
+    void namesOfPrivateNetworksNeedAPrivateAuthority() {
+        for (String host : List.of("shop.test", "db.internal", "nas.home", "a.corp")) {
+            assertThat(WantedCertificates.refusal(host, false, false)).as(host).isPresent();
+            assertThat(WantedCertificates.refusal(host, false, true)).as(host).isEmpty();
+        }
+    }
+
+    @Test
+    void aWildcardNeedsTheHook() {
+        assertThat(WantedCertificates.refusal("*.example.com", false, false).orElseThrow())
+                .contains("acme.dns-hook");
+        assertThat(WantedCertificates.refusal("*.example.com", true, false)).isEmpty();
+    }
+
+    @Test
+    void aNameThatIsTooLongForItsChallengeRecordIsRefused() {
+        String label = "a".repeat(60) + ".";
+        assertThat(WantedCertificates.refusal(label.repeat(3) + "b".repeat(50) + ".de", false, false))
+                .isEmpty();
+        assertThat(WantedCertificates.refusal(label.repeat(3) + "b".repeat(60) + ".de", false, false))
+                .isPresent();
+    }
+
+    @Test
+    void hostsCoveredByAFileAreNotOrdered() {
+        WantedCertificates wanted = WantedCertificates.of(
+                Set.of("a.example.com", "b.example.com", "x.y.example.com", "example.org"),
+                List.of("*.example.com", "example.org"),
+                Set.of(),
+                false,
+                false);
+
+        assertThat(wanted.hosts()).containsExactly("x.y.example.com");
+    }
+
+    @Test
+    void hostsCoveredByAnExistingWildcardAreNotOrdered() {
+        Set<String> held = Set.of("*.example.com", "a.example.com", "example.com", "x.y.example.com");
+        Set<String> there = Set.of("*.example.com");
+
+        assertThat(WantedCertificates.of(held, List.of(), there, true, false).hosts())
+                .containsExactly("*.example.com", "example.com", "x.y.example.com");
+        assertThat(WantedCertificates.of(held, List.of(), Set.of(), true, false).hosts())
+                .containsExactly("*.example.com", "a.example.com", "example.com", "x.y.example.com");
+        assertThat(WantedCertificates.of(held, List.of(), there, false, false).hosts())
+                .containsExactly("a.example.com", "example.com", "x.y.example.com");
+    }
+
+    @Test
+    void hostsWithACertificateStayWantedIfThereAreTooMany() {
+        Set<String> held = IntStream.range(0, 3 * WantedCertificates.MAX_HOSTS)
+                .mapToObj(i -> "h" + (10_000 + i) + ".example.com")
+                .collect(Collectors.toSet());
+
+        WantedCertificates wanted = WantedCertificates.of(held, List.of(), Set.of("h15999.example.com"), false, false);
+
+        assertThat(wanted.hosts()).hasSize(WantedCertificates.MAX_HOSTS).contains("h15999.example.com");
+        assertThat(wanted.refused()).hasSize(WantedCertificates.MAX_HOSTS);
+    }
+
+    @Test
+    void unwantedAndExpiredCertificatesAreHiddenIfAnotherCoversTheHost() {
+        Set<String> none = Set.of();
+        Set<String> own = Set.of("a.example.com");
+        Set<String> wildcard = Set.of("*.example.com");
+
+        assertThat(CertificatePublisher.isShown("a.example.com", false, wildcard, own))
+                .isFalse();
+        assertThat(CertificatePublisher.isShown("a.example.com", true, none, wildcard))
+                .isFalse();
+        assertThat(CertificatePublisher.isShown("a.example.com", true, none, Set.of("a.example.com", "*.example.com")))
+                .isTrue();
+        assertThat(CertificatePublisher.isShown("a.example.com", false, none, none))
+                .isTrue();
+        assertThat(CertificatePublisher.isShown("*.example.com", true, none, wildcard))
+                .isTrue();
+    }
+
+    @Test
+    void hostsBeyondTheLimitAreRefused() {
+        Set<String> held = IntStream.range(0, WantedCertificates.MAX_HOSTS + 3)
+                .mapToObj(i -> "h" + (10_000 + i) + ".example.com")
+                .collect(Collectors.toSet());
+
+        WantedCertificates wanted = WantedCertificates.of(held, List.of(), Set.of(), false, false);
+
+        assertThat(wanted.hosts()).hasSize(WantedCertificates.MAX_HOSTS);
+        assertThat(wanted.refused()).hasSize(3);
+    }
+}

@@ -1,0 +1,50 @@
+package io.scrimplb.app.agent;
+
+import io.scrimplb.app.routing.balancer.BalancerCore;
+import io.scrimplb.app.routing.balancer.FeatureModule;
+
+import io.scrimplb.app.agent.announce.HostedApplications;
+import io.scrimplb.app.agent.cli.ApplicationCommands;
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.agent.cli.DeployCommand;
+import io.scrimplb.app.agent.cli.DrainCommand;
+import io.scrimplb.app.agent.cli.VersionCommands;
+import io.scrimplb.app.core.feature.Feature;
+import java.util.List;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** The applications of this machine: application files, containers, deploys, sleep and announcing. */
+public final class AgentModule implements FeatureModule {
+    @Override
+    public List<String> commandNames() {
+        return List.of("add", "remove", "reload", "deploy", "drain", "promote", "rollback");
+    }
+
+    @Override
+    public CommandSpec command(String name, CommandContext context) {
+        return switch (name) {
+            case "add" -> new ApplicationCommands(context).add();
+            case "remove" -> new ApplicationCommands(context).remove();
+            case "reload" -> new ApplicationCommands(context).reload();
+            case "deploy" -> new DeployCommand(context).spec();
+            case "drain" -> new DrainCommand(context).spec();
+            case "promote" -> new VersionCommands(context).promote();
+            case "rollback" -> new VersionCommands(context).rollback();
+            default -> FeatureModule.super.command(name, context);
+        };
+    }
+
+    @Override
+    public void addTo(BalancerCore balancer) {
+        var own = new OwnApplications(balancer);
+        HostedApplications hosted = own.hosted();
+        balancer.extend(own);
+        // They hear of an announcement after the registry has got it, and before it is answered.
+        for (Feature feature : hosted.features()) {
+            balancer.opening().before(balancer.placements(), feature);
+        }
+        balancer.opening().before(balancer.placements(), own);
+        balancer.leaving().before(balancer.readiness(), Feature.onLeave(hosted.announcer()::goodbye));
+        balancer.stopping().after(balancer.proxyShutdown(), hosted.local());
+    }
+}

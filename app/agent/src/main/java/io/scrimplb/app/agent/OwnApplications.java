@@ -1,0 +1,172 @@
+package io.scrimplb.app.agent;
+
+import io.scrimplb.app.routing.balancer.BalancerCore;
+import io.scrimplb.app.routing.balancer.BalancerExtension;
+import io.scrimplb.app.routing.balancer.ClusterMembership;
+
+import java.time.Duration;
+import io.scrimplb.app.agent.announce.Announcer;
+import io.scrimplb.app.agent.announce.HostedApplications;
+import io.scrimplb.app.agent.api.ApplicationResources;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.cluster.RefusalReports;
+import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.Membership;
+import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.proxy.ProxyEngine;
+import io.scrimplb.seed.address.HostAddresses;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Brings the applications of a load balancer's own machine to its registry and to the other load balancers. The registry gets them at
+ * loopback. The others get them as from a backend, and never learn these addresses. Thread-safe.
+ */
+final class OwnApplications implements Announcer.Audience, MembershipEvents, Feature, BalancerExtension {
+    private static final String LOOPBACK = "127.0.0.1";
+
+    private final ClusterMembership cluster;
+    private final ControlLoop control;
+    private final ProxyEngine proxy;
+    private final HostedApplications hosted;
+
+    /** Only for the log. The load balancer that refuses something lists that itself. */
+    private final RefusalReports refusals = new RefusalReports();
+
+    /** What the operator's backends on this machine offer, by their ids. Only for the cluster's thread. */
+    private final Map<String, List<Application>> ofBackends = new HashMap<>();
+
+    private volatile boolean hadAny;
+
+    OwnApplications(BalancerCore balancer) {
+        this.cluster = balancer.cluster();
+        this.control = balancer.control();
+        this.proxy = balancer.proxy();
+        this.hosted = new HostedApplications(
+                balancer.config().loaded(),
+                Role.LOAD_BALANCER,
+                this,
+                balancer.admin()::address,
+                Optional.of(balancer.state().path()),
+                Optional.of(balancer.files()),
+                balancer.directories(),
+                balancer.metrics());
+    }
+
+    HostedApplications hosted() {
+        return hosted;
+    }
+
+    @Override
+    public void reloaded(LoadedConfig fresh) {
+        hosted.reload(fresh);
+    }
+
+    @Override
+    public void moved() {
+        hosted.announcer().moved(null);
+    }
+
+    @Override
+    public String readable(String text) {
+        return hosted.local().withPaths(text);
+    }
+
+    @Override
+    public boolean usesDefaultPort() {
+        return hosted.announcer().announcement().applications().stream().anyMatch(application -> application.listenPort() == null);
+    }
+
+    /** Until now, the other load balancers could send new requests to the applications of this machine. */
+    @Override
+    public boolean drain(Duration limit) {
+        return hosted.tunnels().drain(limit);
+    }
+
+    @Override
+    public void open(FeatureContext context) {
+        context.addListener(this);
+        context.addResources(ApplicationResources.of(hosted));
+    }
+
+    /** The registry knows where they listen before the first client comes. */
+    @Override
+    public void start() {
+        var unused = hosted.announcer().awaitProbe();
+        hosted.tunnels().connect();
+    }
+
+    @Override
+    public Optional<Membership> membership() {
+        return cluster.membership();
+    }
+
+    @Override
+    public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
+        return proxy.hasDialled(from, to);
+    }
+
+    @Override
+    public void announce(Announcement announcement, Announcement located) {
+        Membership joined = cluster.joined();
+        boolean none = announcement.applications().stream().allMatch(Application::isClosed);
+        // Without applications, nobody has to wait for a tunnel.
+        joined.announce(none ? announcement.via(null, announcement.applications(), TunnelMode.OFF) : announcement);
+        hadAny = hadAny || !announcement.applications().isEmpty();
+        // A load balancer that stops still serves its last clients.
+        if (hadAny && !announcement.leaving()) {
+            // With auto, the registry knows that these addresses hold only here.
+            control.announcedOwn(
+                    joined.view().self(),
+                    located.via(LOOPBACK, located.applications(), TunnelMode.AUTO),
+                    hosted.local().ports());
+        }
+    }
+
+    @Override
+    public void announced(Member member, Announcement announcement, MemberFacts facts) {
+        if (member.role() == Role.BACKEND
+                && facts.claims().isOperator()
+                && facts.address().filter(HostAddresses::isLocal).isPresent()) {
+            ofBackends.put(
+                    member.id(),
+                    announcement.applications().stream()
+                            .filter(one -> one.branch() == null && !one.isClosed())
+                            .toList());
+            leaveToBackends();
+        }
+    }
+
+    @Override
+    public void viewChanged(ClusterView view) {
+        refusals.viewChanged(view);
+        if (ofBackends.keySet().removeIf(id -> view.member(id).isEmpty())) {
+            leaveToBackends();
+        }
+    }
+
+    private void leaveToBackends() {
+        hosted.announcer()
+                .leaveToBackends(
+                        ofBackends.values().stream().flatMap(List::stream).toList());
+    }
+
+    @Override
+    public void reported(Member loadBalancer, List<String> problems) {
+        refusals.reported(loadBalancer, problems);
+    }
+}

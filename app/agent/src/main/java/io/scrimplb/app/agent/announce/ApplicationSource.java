@@ -1,0 +1,65 @@
+package io.scrimplb.app.agent.announce;
+
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.agent.deploy.Service;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** A place where applications are defined, such as a directory. */
+public interface ApplicationSource extends AutoCloseable {
+
+    /**
+     * All that a source has now. An application that it had before and lacks now was removed on purpose. So a source that cannot be
+     * read keeps its last applications, and adds a problem.
+     *
+     * @param applications {@linkplain ApplicationConfig#closed closed} ones stand for definitions that cannot be used
+     * @param problems one line each
+     * @param warnings the same for what keeps no application from working as it is written
+     * @param outdated the applications that go on as they were before a problem, by its line
+     */
+    record Contents(
+            List<ApplicationConfig> applications,
+            List<String> problems,
+            List<String> warnings,
+            Map<String, List<String>> outdated) {
+        public static final Contents EMPTY = new Contents(List.of(), List.of());
+
+        public Contents {
+            applications = List.copyOf(applications);
+            problems = List.copyOf(problems);
+            warnings = List.copyOf(warnings);
+            outdated = Map.copyOf(outdated);
+        }
+
+        public Contents(List<ApplicationConfig> applications, List<String> problems) {
+            this(applications, problems, List.of(), Map.of());
+        }
+    }
+
+    /** For people, and the subject of its problems: the key or command that fills it, such as {@code application-config-dir}. */
+    String name();
+
+    /** Where one of its applications is defined, for people. May read files. */
+    default String origin(String application) {
+        return name();
+    }
+
+    /** Whether a backend on the same machine most likely has this application from the same place. */
+    default boolean isShared(String application) {
+        return false;
+    }
+
+    /** @param consumer gets the contents at the start and after each change, on any thread, one call at a time */
+    void start(Consumer<Contents> consumer);
+
+    /** What stops and starts the containers of an application. Empty if this source has no containers. */
+    default Optional<Service> containers(String application) {
+        return Optional.empty();
+    }
+
+    /** Safe twice, and without {@link #start}. */
+    @Override
+    default void close() {}
+}

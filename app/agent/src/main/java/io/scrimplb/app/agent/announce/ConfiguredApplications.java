@@ -1,0 +1,58 @@
+package io.scrimplb.app.agent.announce;
+
+import io.scrimplb.app.core.config.ConfigLoader;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** The applications of the configuration file and of {@code --app}. Thread-safe. */
+final class ConfiguredApplications implements ApplicationSource {
+    private final Set<String> flags;
+    private volatile LoadedConfig loaded;
+    private Consumer<Contents> consumer = contents -> {};
+
+    ConfiguredApplications(LoadedConfig loaded) {
+        this.loaded = loaded;
+        this.flags = loaded.applicationsOfFlags();
+    }
+
+    @Override
+    public String name() {
+        return "the configuration file or --app";
+    }
+
+    @Override
+    public String origin(String application) {
+        return loaded.originOf(application).map(ValueOrigin::toString).orElse(name());
+    }
+
+    boolean isFlag(String application) {
+        return flags.contains(application);
+    }
+
+    /** Both roles read the same file unless they are told otherwise. */
+    @Override
+    public boolean isShared(String application) {
+        LoadedConfig now = loaded;
+        return now.file().filter(ConfigLoader.SEARCH_PATH::contains).isPresent()
+                && now.originOf(application)
+                        .filter(ValueOrigin.InFile.class::isInstance)
+                        .isPresent();
+    }
+
+    @Override
+    public synchronized void start(Consumer<Contents> to) {
+        consumer = to;
+        reload(loaded);
+    }
+
+    synchronized void reload(LoadedConfig fresh) {
+        loaded = fresh;
+        consumer.accept(
+                fresh.onlyOrchestrator()
+                        ? Contents.EMPTY
+                        : new Contents(fresh.config().backend().applications(), List.of()));
+    }
+}

@@ -1,0 +1,37 @@
+package io.scrimplb.app.agent.announce;
+
+import io.scrimplb.app.core.config.DockerConfig;
+import io.scrimplb.app.agent.containers.ContainerWatcher;
+import io.scrimplb.app.agent.deploy.Service;
+import io.scrimplb.membership.TunnelMode;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** The applications of the containers of Docker or Podman. Thread-safe. */
+final class ContainerApplications implements ApplicationSource {
+    private final ContainerWatcher watcher;
+
+    ContainerApplications(DockerConfig config, TunnelMode tunnel) {
+        this.watcher = new ContainerWatcher(config, System.getenv(), tunnel != TunnelMode.OFF);
+    }
+
+    @Override
+    public String name() {
+        return DockerConfig.NAME;
+    }
+
+    @Override
+    public void start(Consumer<Contents> consumer) {
+        watcher.start((applications, problems) -> consumer.accept(new Contents(applications, problems)));
+    }
+
+    @Override
+    public Optional<Service> containers(String application) {
+        return Optional.of(new ContainerService(watcher, application));
+    }
+
+    @Override
+    public void close() {
+        watcher.close();
+    }
+}

@@ -1,0 +1,72 @@
+package io.scrimplb.app.agent.announce;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.agent.containers.ContainerWatcher;
+import io.scrimplb.app.agent.containers.engine.Container;
+import io.scrimplb.app.agent.deploy.Service;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/** Stops and starts the containers of one application: those that have its labels, and no others. Thread-safe. */
+record ContainerService(ContainerWatcher watcher, String application) implements Service {
+    @Override
+    public String name() {
+        return "containers of " + watcher.firstApplicationWithContainersOf(application);
+    }
+
+    /** A stopped container of an earlier image is no replica, and stays stopped. */
+    @Override
+    public CompletableFuture<?> start() {
+        List<String> ids = watcher.containersOf(application);
+        if (ids.isEmpty()) {
+            return CompletableFuture.failedFuture(new IOException("it has no container"));
+        }
+        CompletableFuture<List<String>> replicas = ids.size() == 1
+                ? CompletableFuture.completedFuture(ids)
+                : inspect(ids).thenApply(all -> {
+                    JsonNode newest = all.get(all.size() - 1).path("Image");
+                    return IntStream.range(0, ids.size())
+                            .filter(i -> all.get(i).path("Image").equals(newest))
+                            .mapToObj(ids::get)
+                            .toList();
+                });
+        return replicas.thenCompose(chosen -> change(chosen, "start", watcher.engine()::start));
+    }
+
+    @Override
+    public CompletableFuture<?> stop() {
+        return change(watcher.containersOf(application), "stop", watcher.engine()::stop);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> isRunning() {
+        return inspect(watcher.containersOf(application))
+                .thenApply(all -> all.stream()
+                        .anyMatch(json -> !json.isMissingNode()
+                                && Container.of(json, Set.of()).state() != Container.State.STOPPED));
+    }
+
+    private CompletableFuture<List<JsonNode>> inspect(List<String> ids) {
+        List<CompletableFuture<JsonNode>> answers = ids.stream()
+                .map(id -> watcher.engine().get("/containers/" + id + "/json"))
+                .toList();
+        return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> answers.stream().map(CompletableFuture::join).toList());
+    }
+
+    private CompletableFuture<Void> change(
+            List<String> ids, String verb, Function<String, CompletableFuture<?>> request) {
+        return CompletableFuture.allOf(ids.stream().map(request).toArray(CompletableFuture<?>[]::new))
+                // Requests wait, and the event may come later.
+                .whenComplete((done, failure) -> watcher.refresh(ids))
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        new IOException("the engine does not " + verb + " its container ("
+                                + IoErrorText.text(Objects.requireNonNullElse(failure.getCause(), failure)) + ")")));
+    }
+}

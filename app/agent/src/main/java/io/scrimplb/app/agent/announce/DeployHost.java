@@ -1,0 +1,99 @@
+package io.scrimplb.app.agent.announce;
+
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.model.application.SleepConfig;
+import io.scrimplb.app.agent.deploy.ApplicationHost;
+import io.scrimplb.app.agent.deploy.Overlay;
+import io.scrimplb.app.agent.deploy.Service;
+import io.scrimplb.app.agent.deploy.SystemdUnit;
+import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.app.routing.condition.ConditionReports;
+import io.scrimplb.app.routing.condition.FleetUsage;
+import io.scrimplb.app.routing.tunnel.ApplicationAddresses;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.HoldMode;
+import io.scrimplb.proxy.check.CheckResult;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/** Connects deploys and sleep with the announcement, the conditions and the health checks of this process. Thread-safe. */
+record DeployHost(
+        OfferedApplications offered, Announcer announcer, ApplicationAddresses addresses, LocalApplications local)
+        implements ApplicationHost, Service.Finder {
+    @Override
+    public Map<String, List<ApplicationConfig>> defined() {
+        return offered.defined();
+    }
+
+    @Override
+    public boolean isInContainers(String application) {
+        return containers(application).isPresent();
+    }
+
+    private Optional<Service> containers(String application) {
+        return announcer.source(application).flatMap(source -> source.containers(application));
+    }
+
+    /** A container can only ever name itself. */
+    @Override
+    public Optional<Service> of(String application, SleepConfig sleep) {
+        return containers(application).or(() -> sleep.unit().map(SystemdUnit::new));
+    }
+
+    @Override
+    public void use(Overlay overlay) {
+        if (offered.use(overlay)) {
+            announcer.announce();
+        }
+    }
+
+    @Override
+    public Optional<Application> resolved(ApplicationConfig endpoint) {
+        return offered.resolved(endpoint);
+    }
+
+    @Override
+    public void hold(Map<String, HoldMode> modes, Set<String> failedToStart) {
+        Set<String> held = modes.entrySet().stream()
+                .filter(mode -> mode.getValue().holds())
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
+        announcer.checks().hold(held);
+        // After a failed start, a missing socket may be the reason.
+        local.hold(held.stream().filter(name -> !failedToStart.contains(name)).collect(Collectors.toSet()));
+        ConditionReports conditions = announcer.drains().reports();
+        // A socket that was missing a second ago must not count against an application that is released now.
+        conditions.failing(local.failing());
+        conditions.hold(modes, failedToStart);
+    }
+
+    @Override
+    public FleetUsage usage(String application) {
+        return announcer.drains().tracker().usage(application);
+    }
+
+    @Override
+    public CompletableFuture<CheckResult> check(Application endpoint, boolean strict) {
+        return check(endpoint, addresses.of(endpoint), strict);
+    }
+
+    /** The first address that does not refuse counts, as for the requests. */
+    private CompletableFuture<CheckResult> check(Application endpoint, List<InetSocketAddress> places, boolean strict) {
+        return announcer.checks().checkOnce(endpoint, places.get(0), strict).thenCompose(result -> {
+            boolean absent = result.kind() == CheckResult.Kind.REFUSED || result.kind() == CheckResult.Kind.UNKNOWN;
+            if (absent && places.size() > 1) {
+                return check(endpoint, places.subList(1, places.size()), strict)
+                        .thenApply(next -> next.kind() == CheckResult.Kind.UNKNOWN ? result : next);
+            }
+            if (result.kind() == CheckResult.Kind.PASSED) {
+                announcer.listenAt(Map.of(endpoint, places.get(0)));
+            }
+            return CompletableFuture.completedFuture(result);
+        });
+    }
+}

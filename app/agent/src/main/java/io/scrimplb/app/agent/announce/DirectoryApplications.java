@@ -1,0 +1,135 @@
+package io.scrimplb.app.agent.announce;
+
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDirectory;
+import io.scrimplb.app.core.config.ApplicationDirectoryWatcher;
+import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.SavedStates;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * The applications of {@code application-config-dir}. One that vanishes stays for a moment, because its file may be rewritten or renamed.
+ * It stays longer if a new error appears meanwhile, because it may be in that file now. Thread-safe.
+ */
+final class DirectoryApplications implements ApplicationSource {
+    /** Longer than the directory takes to report a broken file. */
+    static final Duration GRACE = Duration.ofMillis(800);
+
+    /** An application that the directory no longer has. */
+    private static final class Vanished {
+        final List<ApplicationConfig> endpoints;
+        final List<ConfigProblem> errorsBefore;
+        boolean waited;
+
+        Vanished(List<ApplicationConfig> endpoints, List<ConfigProblem> errorsBefore) {
+            this.endpoints = endpoints;
+            this.errorsBefore = errorsBefore;
+        }
+    }
+
+    private final ApplicationDirectory directory;
+    private final Optional<SavedStates> files;
+    private final Worker worker;
+    private volatile Optional<ApplicationDirectoryWatcher> watcher = Optional.empty();
+
+    // Guarded by this.
+    private final Map<String, Vanished> vanished = new TreeMap<>();
+    private ApplicationDirectory.Reading last = new ApplicationDirectory.Reading(List.of(), List.of(), List.of());
+
+    DirectoryApplications(ApplicationDirectory directory, Optional<SavedStates> files, Worker worker) {
+        this.files = files;
+        this.directory = directory;
+        this.worker = worker;
+    }
+
+    @Override
+    public String name() {
+        return "application-config-dir";
+    }
+
+    @Override
+    public String origin(String application) {
+        return directory
+                .originOf(application)
+                .map(ValueOrigin::toString)
+                .orElse(directory.path().toString());
+    }
+
+    @Override
+    public boolean isShared(String application) {
+        return true;
+    }
+
+    @Override
+    public void start(Consumer<Contents> consumer) {
+        watcher = Optional.of(ApplicationDirectoryWatcher.start(directory, files, reading -> read(reading, consumer)));
+    }
+
+    synchronized void read(ApplicationDirectory.Reading reading, Consumer<Contents> consumer) {
+        Map<String, List<ApplicationConfig>> missing = last.applications().stream()
+                .collect(Collectors.groupingBy(ApplicationConfig::name, HashMap::new, Collectors.toList()));
+        for (ApplicationConfig present : reading.applications()) {
+            missing.remove(present.name());
+            vanished.remove(present.name());
+        }
+        missing.forEach((name, endpoints) -> vanished.put(name, new Vanished(endpoints, last.errors())));
+        if (!missing.isEmpty()) {
+            List<Vanished> fresh = missing.keySet().stream().map(vanished::get).toList();
+            worker.after(GRACE, () -> waited(fresh, consumer));
+        }
+        last = reading;
+        handOver(consumer);
+    }
+
+    private synchronized void waited(List<Vanished> some, Consumer<Contents> consumer) {
+        some.forEach(one -> one.waited = true);
+        handOver(consumer);
+    }
+
+    private void handOver(Consumer<Contents> consumer) {
+        vanished.values().removeIf(one -> one.waited && one.errorsBefore.containsAll(last.errors()));
+        List<ApplicationConfig> applications = new ArrayList<>(last.applications());
+        applications.addAll(last.closed());
+        Map<String, String> lines = byFile(last.problems());
+        Set<String> problems = new TreeSet<>(lines.values());
+        Map<String, List<String>> outdated = new HashMap<>();
+        lines.forEach((file, line) -> outdated.put(line, last.outdated().getOrDefault(file, List.of())));
+        vanished.forEach((name, one) -> {
+            applications.addAll(one.endpoints);
+            if (one.waited) {
+                problems.add(
+                        "application " + name + " is in no valid file any more, and stays until the errors are fixed");
+            }
+        });
+        consumer.accept(new Contents(applications, List.copyOf(problems), last.warnings(), outdated));
+    }
+
+    /** One line for all errors of a file. */
+    private static Map<String, String> byFile(List<ConfigProblem> errors) {
+        Map<String, String> lines = new TreeMap<>();
+        for (ConfigProblem error : errors) {
+            String file = error.origin() instanceof ValueOrigin.InFile in ? in.file() : "";
+            boolean named = lines.containsKey(file) && error.origin().equals(new ValueOrigin.InFile(file, 0, 0));
+            lines.merge(file, named ? error.message() : error.toString(), (first, next) -> first + "; " + next);
+        }
+        return lines;
+    }
+
+    @Override
+    public void close() {
+        watcher.ifPresent(ApplicationDirectoryWatcher::close);
+        worker.close();
+    }
+}

@@ -1,0 +1,97 @@
+package io.scrimplb.app.agent.announce;
+
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.seed.io.IpLiteral;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+
+/** Looks up the host names in the addresses of applications, and follows them. Has no thread while there is none. Thread-safe. */
+final class HostLookups implements AutoCloseable {
+    /** Between two lookups. The JVM keeps an answer for some seconds too. */
+    static final Duration PAUSE = Duration.ofSeconds(2);
+
+    /** Asks the name servers. */
+    @FunctionalInterface
+    interface Resolver {
+        InetAddress[] resolve(String host) throws UnknownHostException;
+    }
+
+    private final Resolver resolver;
+    private final Worker worker;
+    private final Map<String, InetAddress> addresses = new ConcurrentHashMap<>();
+    private final Set<String> unknown = ConcurrentHashMap.newKeySet();
+    private Set<String> hosts = Set.of();
+    private Worker.Scheduled lookups = Worker.Scheduled.NONE;
+    private volatile Runnable changed = () -> {};
+
+    HostLookups(Resolver resolver, Worker worker) {
+        this.resolver = resolver;
+        this.worker = worker;
+    }
+
+    /** @param listener runs after an answer has changed, without a lock */
+    void onChange(Runnable listener) {
+        changed = listener;
+    }
+
+    /** Sets the hosts to follow. Returns at once. */
+    synchronized void follow(Set<String> next) {
+        Set<String> names =
+                next.stream().filter(host -> IpLiteral.parse(host).isEmpty()).collect(Collectors.toSet());
+        if (!names.equals(hosts)) {
+            hosts = names;
+            lookups.cancel();
+            addresses.keySet().retainAll(names);
+            unknown.retainAll(names);
+            lookups = names.isEmpty()
+                    ? Worker.Scheduled.NONE
+                    : worker.every(Duration.ZERO, PAUSE, () -> names.forEach(this::lookUp));
+        }
+    }
+
+    /** Keeps the address in use while the name still has it, and while the lookup fails. Otherwise it prefers IPv4. */
+    private void lookUp(String host) {
+        boolean news;
+        try {
+            List<InetAddress> found = List.of(resolver.resolve(host));
+            news = unknown.remove(host);
+            if (address(host).filter(found::contains).isEmpty()) {
+                addresses.put(
+                        host,
+                        found.stream()
+                                .filter(Inet4Address.class::isInstance)
+                                .findFirst()
+                                .orElse(found.get(0)));
+                news = true;
+            }
+        } catch (UnknownHostException e) {
+            news = unknown.add(host);
+        }
+        if (news) {
+            changed.run();
+        }
+    }
+
+    /** Empty until a lookup has succeeded. */
+    Optional<InetAddress> address(String host) {
+        return IpLiteral.parse(host).or(() -> Optional.ofNullable(addresses.get(host)));
+    }
+
+    /** Whether the last lookup has failed. */
+    boolean isUnknown(String host) {
+        return unknown.contains(host);
+    }
+
+    @Override
+    public void close() {
+        worker.close();
+    }
+}

@@ -1,0 +1,190 @@
+package io.scrimplb.app.agent.announce;
+
+import io.scrimplb.app.routing.local.server.DirectoryServers;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.ScrimpConfig;
+import io.scrimplb.app.agent.deploy.Deploys;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.routing.local.LoadBalancerAddresses;
+import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.routing.condition.DrainControl;
+import io.scrimplb.app.routing.tunnel.ApplicationAddresses;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelMode;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** The features for the applications of this machine. A role creates one, and decides in which order they start and stop. Thread-safe. */
+public final class HostedApplications {
+    private final Role role;
+    private final Announcer.Audience audience;
+    private final boolean onlyTunnels;
+    private final LoadBalancerAddresses balancers = new LoadBalancerAddresses(Clock.systemUTC());
+    private final ApplicationAddresses addresses;
+    private final ApplicationTunnels tunnels;
+    private final LocalApplications local;
+    private final Announcer announcer;
+    private final ConfiguredApplications configured;
+    private final ApplicationChanges changes;
+    private final Deploys deploys;
+
+    /**
+     * @param admin the bound admin address of this process
+     * @param state the state directory; empty if there is none
+     * @param files the files of this process in there
+     */
+    public HostedApplications(
+            LoadedConfig loaded,
+            Role role,
+            Announcer.Audience audience,
+            Supplier<Optional<InetSocketAddress>> admin,
+            Optional<Path> state,
+            Optional<SavedStates> files,
+            DirectoryServers.Provider directories,
+            Metrics metrics) {
+        ScrimpConfig config = loaded.config();
+        TunnelMode tunnel = config.tunnel(role);
+        Optional<InetAddress> advertised = config.cluster().advertiseAddress();
+        this.role = role;
+        this.audience = audience;
+        this.onlyTunnels = tunnel == TunnelMode.ON;
+        this.addresses = new ApplicationAddresses(role, advertised, admin);
+        this.tunnels =
+                new ApplicationTunnels(role, tunnel, () -> audience.membership().orElseThrow(), addresses, metrics);
+        // A load balancer is on a public machine, and opens no further port there if the others have tunnels.
+        this.local = new LocalApplications(
+                this::admits, role == Role.BACKEND ? onlyTunnels : tunnel != TunnelMode.OFF, state, directories);
+        addresses.ownPorts(port -> local.ports().contains(port));
+
+        List<ApplicationSource> sources = new ArrayList<>();
+        this.configured = new ConfiguredApplications(loaded);
+        // It starts first, so that a flag whose place a file has taken is never in force.
+        loaded.applicationDirectory()
+                .ifPresent(directory ->
+                        sources.add(new DirectoryApplications(directory, files, Worker.named("removed-files"))));
+        sources.add(configured);
+        Optional<AddedApplications> added =
+                files.map(own -> new AddedApplications(own, Worker.named("added-applications")));
+        added.ifPresent(sources::add);
+
+        // Whoever has the socket of the engine is root, so the process that faces the Internet never opens it.
+        config.backend()
+                .docker()
+                .filter(docker -> role == Role.BACKEND)
+                .ifPresent(docker -> sources.add(new ContainerApplications(docker, tunnel)));
+
+        var offered = new OfferedApplications(
+                Stream.concat(Stream.of(configured), sources.stream())
+                        .map(ApplicationSource::name)
+                        .distinct()
+                        .toList(),
+                local,
+                new HostLookups(InetAddress::getAllByName, Worker.named("host-lookups")),
+                advertised.map(InetAddress::getHostAddress).orElse(null),
+                tunnel);
+        offered.flags(configured::isFlag);
+        this.announcer = new Announcer(sources, offered, audience, addresses, local, tunnels::isInUse);
+        this.changes = new ApplicationChanges(added, state, announcer, audience::membership);
+        var host = new DeployHost(offered, announcer, addresses, local);
+        this.deploys = new Deploys(
+                host,
+                host,
+                files.map(own -> own.file("deploys.json", "scrimp deploy --to fails")),
+                Worker.named("deploys"),
+                System::nanoTime);
+        offered.onDefinitions(deploys::definitionsChanged);
+        announcer.onAnnounced(
+                () -> tunnels.offers(!announcer.announcement().applications().isEmpty()));
+    }
+
+    /** Takes the applications of a configuration that was read again. */
+    public void reload(LoadedConfig fresh) {
+        configured.reload(fresh);
+    }
+
+    public Deploys deploys() {
+        return deploys;
+    }
+
+    public ApplicationChanges changes() {
+        return changes;
+    }
+
+    /** All features, in the order of opening. */
+    public List<Feature> features() {
+        Feature following = Feature.onOpen(to -> to.addListener(new MembershipEvents() {
+            @Override
+            public void viewChanged(ClusterView view) {
+                if (addresses.loadBalancersAt(followBalancers())
+                        && announcer.announcement().tunnel() == TunnelMode.OFF) {
+                    announcer.announce();
+                }
+            }
+        }));
+        // The deploys hear of an answer after the announcer has stored it.
+        return List.of(
+                announcer,
+                deploys,
+                local,
+                tunnels,
+                new OwnProblems(role, announcer, audience, addresses, local),
+                following,
+                Feature.onOpen(to -> to.addListener(changes)));
+    }
+
+    /** Empty on a load balancer without applications, where a drain would only hit those that are added later. */
+    public Optional<DrainControl> drains() {
+        return Optional.of(announcer.drains())
+                .filter(control ->
+                        role == Role.BACKEND || !control.applications().isEmpty());
+    }
+
+    public Announcer announcer() {
+        return announcer;
+    }
+
+    public ApplicationTunnels tunnels() {
+        return tunnels;
+    }
+
+    public LocalApplications local() {
+        return local;
+    }
+
+    public ApplicationAddresses addresses() {
+        return addresses;
+    }
+
+    /** Whether a connection to a directory or socket comes from a load balancer, directly or through a tunnel, or from a health check. */
+    private boolean admits(InetSocketAddress from, InetSocketAddress to) {
+        if (audience.hasDialled(from, to)
+                || tunnels.own().filter(own -> own.hasDialled(from, to)).isPresent()
+                || announcer.isCheck(from, to)) {
+            return true;
+        }
+        followBalancers();
+        return !onlyTunnels
+                && balancers.admits(
+                        from.getAddress(), to.getAddress(), tunnels.own().isPresent());
+    }
+
+    private Set<InetAddress> followBalancers() {
+        Set<InetAddress> present =
+                audience.membership().map(LoadBalancerAddresses::of).orElse(Set.of());
+        balancers.follow(present);
+        return present;
+    }
+}

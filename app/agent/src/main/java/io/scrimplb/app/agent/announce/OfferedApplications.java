@@ -1,0 +1,365 @@
+package io.scrimplb.app.agent.announce;
+
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationTarget;
+import io.scrimplb.app.agent.deploy.Overlay;
+import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.registry.OwnApplication;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.NamedEndpoint;
+import io.scrimplb.membership.TunnelMode;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Merges the sources into the announcement. If two have an application of the same name, the first one wins, except that
+ * an application file takes the place of a flag. Thread-safe. */
+final class OfferedApplications {
+    private static final Logger log = LoggerFactory.getLogger(OfferedApplications.class);
+
+    /** A broken file is a problem of so many of its applications. */
+    private static final int MAX_OUTDATED = 5;
+
+    private final Map<String, ApplicationSource.Contents> sources = new LinkedHashMap<>();
+    private final LocalApplications local;
+    private final HostLookups hosts;
+    private @Nullable String advertiseAddress;
+    private final Problems problems = new Problems();
+    private Predicate<ApplicationConfig> leftToBackend = application -> false;
+
+    private Predicate<String> isFlag = application -> false;
+    /** The name of the source of each application, also of those that are left out. */
+    private Map<String, String> origins = Map.of();
+
+    private Overlay overlay = Overlay.NONE;
+    private Runnable definitionsChanged = () -> {};
+
+    /** The endpoints of each application before the overlay, by name. */
+    private volatile Map<String, List<ApplicationConfig>> defined = Map.of();
+
+    /** The announced and the hidden endpoints, by {@link #place}. */
+    private volatile Map<String, Application> endpoints = Map.of();
+
+    /** The routes of the definitions that cannot be used. */
+    private List<Application> closed = List.of();
+
+    private boolean complete = true;
+    private Announcement current;
+
+    /**
+     * @param sources their names, in order
+     * @param local opens ports for directories and sockets
+     */
+    OfferedApplications(
+            List<String> sources,
+            LocalApplications local,
+            HostLookups hosts,
+            @Nullable String advertiseAddress,
+            TunnelMode tunnel) {
+        sources.forEach(name -> this.sources.put(name, ApplicationSource.Contents.EMPTY));
+        this.local = local;
+        this.hosts = hosts;
+        this.advertiseAddress = advertiseAddress;
+        this.current = new Announcement(1, advertiseAddress, List.of(), false, tunnel);
+    }
+
+    synchronized Announcement current() {
+        return current;
+    }
+
+    /** What the load balancers get in addition to {@link #current}; see {@link Application#closed}. */
+    synchronized List<Application> closed() {
+        return closed;
+    }
+
+    /**
+     * Takes the new contents of a source. Logs each problem once while it lasts.
+     *
+     * @return whether the announcement has changed
+     */
+    synchronized boolean update(String source, ApplicationSource.Contents contents) {
+        sources.put(source, contents);
+        return merge();
+    }
+
+    /**
+     * Leaves out the applications that a backend on this machine offers.
+     *
+     * @return whether the announcement has changed
+     */
+    synchronized boolean leaveOut(Predicate<ApplicationConfig> offered) {
+        leftToBackend = offered;
+        return merge();
+    }
+
+    /**
+     * Applies what deploys and sleep change.
+     *
+     * @return whether the announcement or the hidden endpoints have changed
+     */
+    synchronized boolean use(Overlay next) {
+        if (next.equals(overlay)) {
+            return false;
+        }
+        overlay = next;
+        return merge();
+    }
+
+    /** @param names tells the applications that {@code --app} defines. A file has more keys, so that is where users go on */
+    synchronized void flags(Predicate<String> names) {
+        isFlag = names;
+    }
+
+    /** @param listener runs when {@link #defined} has changed; must not block */
+    synchronized void onDefinitions(Runnable listener) {
+        definitionsChanged = listener;
+    }
+
+    Map<String, List<ApplicationConfig>> defined() {
+        return defined;
+    }
+
+    /** The announced endpoints, and those that the overlay hides. */
+    Collection<Application> reachable() {
+        return endpoints.values();
+    }
+
+    /** The one of them that is at the same place as this endpoint. */
+    Optional<Application> resolved(ApplicationConfig endpoint) {
+        return Optional.ofNullable(endpoints.get(place(endpoint)));
+    }
+
+    private static String place(ApplicationConfig endpoint) {
+        return Application.identity(endpoint.name(), ApplicationTarget.of(endpoint));
+    }
+
+    /** The name of the source that has an application. */
+    synchronized Optional<String> source(String application) {
+        return Optional.ofNullable(origins.get(application));
+    }
+
+    /** @param changed runs when the announcement has changed because a host name leads elsewhere */
+    void followHosts(Runnable changed) {
+        hosts.onChange(() -> {
+            if (merge()) {
+                changed.run();
+            }
+        });
+    }
+
+    void close() {
+        hosts.close();
+    }
+
+    /**
+     * The endpoints that the sources define, by the names of their applications.
+     *
+     * @param skipped gets the definitions that cannot be used
+     */
+    private Map<String, List<ApplicationConfig>> read(
+            List<Problem> found, List<Problem> warnings, List<ApplicationConfig> skipped) {
+        List<ApplicationConfig> all = new ArrayList<>();
+        origins = new HashMap<>();
+        sources.getOrDefault(Subject.APPLICATION_FILE, ApplicationSource.Contents.EMPTY).applications().stream()
+                .filter(application -> !application.toApplication().isClosed())
+                .map(ApplicationConfig::name)
+                .filter(isFlag)
+                .forEach(name -> origins.put(name, Subject.APPLICATION_FILE));
+        sources.forEach((name, present) -> {
+            for (String problem : present.problems()) {
+                List<String> outdated = present.outdated().getOrDefault(problem, List.of());
+                (outdated.isEmpty() ? List.of("") : outdated)
+                        .stream()
+                                .limit(MAX_OUTDATED)
+                                .forEach(
+                                        application -> found.add(new Problem(new Subject(name, application), problem)));
+            }
+            present.warnings().forEach(warning -> warnings.add(new Problem(name, warning)));
+            for (ApplicationConfig application : present.applications()) {
+                if (application.toApplication().isClosed()) {
+                    skipped.add(application);
+                    continue;
+                }
+                String first = origins.computeIfAbsent(application.name(), unused -> name);
+                if (first.equals(name)) {
+                    all.add(application);
+                } else if (name.equals(AddedApplications.NAME)) {
+                    warnings.add(definedTwice(
+                            application.name(), first, name, "run 'scrimp remove " + application.name() + "'"));
+                } else if (first.equals(Subject.APPLICATION_FILE) && isFlag.test(application.name()) && isFirst(name)) {
+                    warnings.add(
+                            definedTwice(application.name(), first, "--app", "start the process without that flag"));
+                } else {
+                    skipped.add(application);
+                    found.add(new Problem(
+                            name,
+                            "application " + application.name() + " is skipped: " + first
+                                    + " has one of that name; remove or rename one of the two"));
+                }
+            }
+        });
+        Map<String, List<ApplicationConfig>> definitions = all.stream()
+                .collect(Collectors.groupingBy(
+                        ApplicationConfig::name, LinkedHashMap::new, Collectors.toCollection(ArrayList::new)));
+        definitions.forEach((name, endpoints) -> {
+            if (endpoints.stream().anyMatch(leftToBackend)) {
+                // The backend knows only the target of the definition, where nothing may run any more.
+                overlay.deployedTo(endpoints)
+                        .ifPresentOrElse(
+                                target -> found.add(
+                                        new Problem(
+                                                origins.getOrDefault(name, ""),
+                                                "application " + name + " was deployed to " + target
+                                                        + ", which the backend of this machine does not know; write that target into its definition")),
+                                () -> endpoints.removeIf(leftToBackend));
+            }
+        });
+        definitions.values().removeIf(List::isEmpty);
+        return definitions;
+    }
+
+    private boolean isFirst(String source) {
+        return sources.keySet().iterator().next().equals(source);
+    }
+
+    /** The other definition would come back, without any protection, if the one in force is deleted. */
+    private static Problem definedTwice(String application, String inForce, String other, String remedy) {
+        return new Problem(
+                "definitions",
+                application + " is served as " + inForce + " defines it, and not as " + other + " does; " + remedy);
+    }
+
+    private synchronized boolean merge() {
+        List<Problem> found = new ArrayList<>();
+        List<Problem> warnings = new ArrayList<>();
+        List<ApplicationConfig> skipped = new ArrayList<>();
+        Map<String, List<ApplicationConfig>> definitions = read(found, warnings, skipped);
+        Overlay.Result wanted = overlay.apply(definitions);
+        List<ApplicationConfig> all = new ArrayList<>(wanted.announced());
+        all.addAll(wanted.hidden());
+
+        Set<LocalApplications.Served> targets = new HashSet<>();
+        all.forEach(one -> served(one).ifPresent(targets::add));
+        Map<LocalApplications.Served, Integer> ports = local.serve(targets);
+        hosts.follow(all.stream()
+                .flatMap(one -> one.endpoint().map(NamedEndpoint::host).stream())
+                .collect(Collectors.toSet()));
+        Map<String, Application> placed = new HashMap<>();
+        for (ApplicationConfig one : all) {
+            String source = origins.getOrDefault(one.name(), "");
+            if (one.local().isEmpty() && local.ports().contains(one.applicationPort())) {
+                // Its clients would get another application's files without the filters of that one.
+                skipped.add(one);
+                found.add(new Problem(
+                        source,
+                        "application " + one.name() + " is skipped: this process serves a directory or socket at port "
+                                + one.applicationPort() + "; correct application-port"));
+            } else {
+                Application application =
+                        one.toApplication(served(one).map(ports::get).orElse(one.applicationPort()));
+                placed.putIfAbsent(
+                        place(one),
+                        resolved(
+                                application,
+                                why -> found.add(new Problem(source, "application " + one.name() + ": " + why))));
+            }
+        }
+        // What is written there is not in force, and it may be a protection.
+        found.replaceAll(Problem::error);
+        found.addAll(warnings);
+        found.replaceAll(Problem::apart);
+        problems.set(found).begun().stream()
+                .map(Problem::message)
+                .distinct()
+                .forEach(message -> log.warn("{}", message));
+        List<Application> applications = wanted.announced().stream()
+                .map(one -> placed.get(place(one)))
+                .filter(Objects::nonNull)
+                .toList();
+        boolean changed = !placed.equals(endpoints);
+        endpoints = placed;
+        List<Application> nextClosed = IntStream.range(0, skipped.size())
+                .mapToObj(i -> skipped.get(i).toApplication().closed(i))
+                .toList();
+        if (!applications.equals(current.applications()) || !nextClosed.equals(closed)) {
+            changed = true;
+            closed = nextClosed;
+            complete = applications.size() == wanted.announced().size();
+            current = next(applications, false);
+        }
+        if (!definitions.equals(defined)) {
+            defined = definitions;
+            definitionsChanged.run();
+        }
+        return changed;
+    }
+
+    private static Optional<LocalApplications.Served> served(ApplicationConfig application) {
+        return application.local().map(target -> new LocalApplications.Served(application.name(), target));
+    }
+
+    /** With the IP address of its host. Without one, the application keeps its routes, and has one endpoint less. */
+    private Application resolved(Application application, Consumer<String> problem) {
+        NamedEndpoint endpoint = application.endpoint();
+        String host = application.host();
+        if (endpoint == null || host == null) {
+            return application;
+        }
+        Optional<InetAddress> address = hosts.address(host);
+        if (hosts.isUnknown(host)) {
+            problem.accept("the host " + host + " cannot be looked up"
+                    + (address.isPresent() ? ", so its last address is used" : "")
+                    + "; correct address, or the name server");
+        }
+        Optional<String> reserved = address.flatMap(OwnApplication::reserved);
+        reserved.ifPresent(why -> problem.accept("its address " + why + "; correct address"));
+        return address.isEmpty() || reserved.isPresent()
+                ? application.at(Application.NO_PORT, endpoint.at(null, null))
+                : application.at(
+                        application.applicationPort(), endpoint.at(address.get().getHostAddress(), endpoint.network()));
+    }
+
+    /**
+     * Changes the address of the applications.
+     *
+     * @param address null for the one that the load balancers see
+     */
+    synchronized void move(@Nullable String address) {
+        advertiseAddress = address;
+        current = next(current.applications(), false);
+    }
+
+    /** The announcement to send before leaving. */
+    synchronized Announcement goodbye() {
+        return next(current.applications(), true);
+    }
+
+    private Announcement next(List<Application> applications, boolean leaving) {
+        return new Announcement(
+                current.revision() + 1, advertiseAddress, applications, leaving, current.tunnel(), complete);
+    }
+
+    /** The problems of the sources. */
+    List<Problem> problems() {
+        return problems.get();
+    }
+}

@@ -1,0 +1,177 @@
+package io.scrimplb.app.agent.announce;
+
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.app.core.process.PortWatch;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.tunnel.ApplicationAddresses;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.MemberProblems;
+import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.Role;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Notices applications of this machine at whose ports nothing listens, and tells the load balancers what is wrong here. Thread-safe.
+ */
+final class OwnProblems implements Feature, MembershipEvents {
+    /** Kinds of problems that the load balancers see themselves, or that somebody wants. */
+    private static final Set<String> NOT_SENT = Set.of("link", "drain");
+
+    /** While nothing is wrong or new, only one of so many checks lists the problems of all features. */
+    private static final int CALM_CHECKS = 5;
+
+    private final Role role;
+    private final Announcer announcer;
+    private final Announcer.Audience audience;
+    private final ApplicationAddresses addresses;
+    private final LocalApplications local;
+    private final PortWatch<PortWatch.Place> ports = new PortWatch<>(all -> all, false);
+    private volatile List<MemberProblems.Entry> silent = List.of();
+    private volatile boolean viewChanged;
+
+    // Only for the thread of the checks.
+    private @Nullable Announcement followed;
+    private Map<Application, PortWatch.Place> places = Map.of();
+    private int watched;
+    private int skipped;
+    private MemberProblems sent = MemberProblems.NONE;
+
+    OwnProblems(
+            Role role,
+            Announcer announcer,
+            Announcer.Audience audience,
+            ApplicationAddresses addresses,
+            LocalApplications local) {
+        this.role = role;
+        this.announcer = announcer;
+        this.audience = audience;
+        this.addresses = addresses;
+        this.local = local;
+    }
+
+    @Override
+    public void open(FeatureContext context) {
+        context.addListener(this);
+        if (role == Role.BACKEND) {
+            context.addProblems(() -> silent.stream().map(OwnProblems::problem).toList());
+        }
+        // The others ask a load balancer for its list, so it sends only what explains an endpoint.
+        context.addCheck(() -> check(role == Role.BACKEND ? context::problems : local::problems));
+    }
+
+    @Override
+    public void viewChanged(ClusterView view) {
+        viewChanged = true;
+    }
+
+    private static Problem problem(MemberProblems.Entry entry) {
+        String place = entry.endpoint().matches("[0-9]+") ? "port " + entry.endpoint() : entry.endpoint();
+        return new Problem(Subject.application(entry.name()), place + " " + entry.message()).blaming(entry.endpoint());
+    }
+
+    private void check(Supplier<List<Problem>> source) {
+        Announcement now = announcer.announcement();
+        boolean moved = viewChanged;
+        viewChanged = false;
+        boolean changed = moved || followed == null || followed.revision() != now.revision();
+        boolean calm = !changed
+                && sent.problems().isEmpty()
+                && !ports.isBusy(System.nanoTime())
+                && places.size() == watched
+                && sent.targets().equals(local.targets());
+        if (calm && ++skipped < CALM_CHECKS) {
+            return;
+        }
+        skipped = 0;
+        List<Problem> others = source.get();
+        if (calm && others.isEmpty()) {
+            return;
+        }
+        if (changed) {
+            followed = now;
+            places = new LinkedHashMap<>();
+            now.applications().stream()
+                    .filter(one ->
+                            one.hasPort() && !one.isStopped() && !local.ports().contains(one.applicationPort()))
+                    .forEach(one -> places.put(one, placesOf(one)));
+        }
+        silent = look();
+        List<MemberProblems.Entry> entries = new ArrayList<>();
+        others.stream()
+                .filter(one -> one.endpoint().isEmpty()
+                        && (role == Role.BACKEND
+                                ? !NOT_SENT.contains(one.subject().kind())
+                                : one.subject().kind().equals(Subject.APPLICATION)))
+                .sorted(Comparator.comparing(Problem::severity))
+                .forEach(one -> entries.add(new MemberProblems.Entry(
+                        one.subject().kind(),
+                        one.subject().name(),
+                        "",
+                        one.severity() == Problem.Severity.ERROR,
+                        one.message())));
+        entries.addAll(0, silent);
+        if (entries.size() > MemberProblems.MAX_PROBLEMS) {
+            entries.add(
+                    MemberProblems.MAX_PROBLEMS - 1,
+                    new MemberProblems.Entry(
+                            "more", "", "", true, "it has more problems than it can send: run 'scrimp status' there"));
+        }
+        MemberProblems next = new MemberProblems(entries, local.targets());
+        // A load balancer that has moved is a new member.
+        if (moved || !next.equals(sent)) {
+            audience.membership().ifPresent(joined -> {
+                joined.problems(next);
+                sent = next;
+            });
+        }
+    }
+
+    /** An advertised address may be that of a NAT, which does not lead back from here. So any socket of this machine counts then. */
+    private PortWatch.Place placesOf(Application application) {
+        List<InetSocketAddress> all = new ArrayList<>(addresses.of(application));
+        if (application.host() == null && all.stream().noneMatch(one -> PortWatch.isLocal(one.getAddress()))) {
+            all.add(new InetSocketAddress(application.applicationPort()));
+        }
+        return new PortWatch.Place(all, !application.protocol().usesTcp());
+    }
+
+    private List<MemberProblems.Entry> look() {
+        Map<Application, PortWatch.Place> expected = new LinkedHashMap<>();
+        places.forEach((application, at) -> {
+            if (!announcer.mayBeStopped(application)) {
+                expected.put(application, at);
+            }
+        });
+        watched = expected.size();
+        var unused = ports.look(new HashSet<>(expected.values()), System.nanoTime());
+        List<MemberProblems.Entry> found = new ArrayList<>();
+        expected.forEach((application, at) -> {
+            PortWatch.Silence silence = ports.silent().get(at);
+            if (silence != null) {
+                String cause = EndpointProblems.cause(silence, at.addresses().get(0), application.host() == null);
+                found.add(new MemberProblems.Entry(
+                        Subject.APPLICATION,
+                        application.name(),
+                        application.endpointName(),
+                        true,
+                        at.udp() ? EndpointProblems.ofUdp(cause) : cause));
+            }
+        });
+        return found;
+    }
+}

@@ -1,0 +1,210 @@
+package io.scrimplb.app.agent.api;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.agent.announce.ApplicationChanges;
+import io.scrimplb.app.core.config.ApplicationTarget;
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.agent.deploy.DeployRefused;
+import io.scrimplb.app.agent.deploy.DeployRequest;
+import io.scrimplb.app.agent.deploy.DeployStatus;
+import io.scrimplb.app.agent.deploy.Deploys;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Caller;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+
+/** {@code /api/v1/deploys}: deploys the applications of this machine. Thread-safe. */
+public final class DeployResources {
+    private static final String DEPLOYS = "/api/v1/deploys";
+
+    /** Less than commands wait for a change. */
+    private static final long WAIT_SECONDS = 15;
+
+    private static final Set<String> FIELDS =
+            Set.of("to", "version", "canary", "timeout", "drain-timeout", "wait-for-streams");
+
+    /** No step of a deploy may take longer. */
+    public static final ScalarType<Duration> LIMIT = ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1));
+
+    private final Deploys deploys;
+    private final ApplicationChanges changes;
+    private final JsonTrees json = new JsonTrees();
+
+    private DeployResources(Deploys deploys, ApplicationChanges changes) {
+        this.changes = changes;
+        this.deploys = deploys;
+    }
+
+    public static List<Resource> of(Deploys deploys, ApplicationChanges changes) {
+        DeployResources resources = new DeployResources(deploys, changes);
+        return List.of(
+                new Resource("GET", DEPLOYS, Access.READ, request -> resources.applications()),
+                new Resource("POST", DEPLOYS + "/{name}", Access.OPERATE, resources::begin),
+                new Resource("POST", DEPLOYS + "/{name}/renew", Access.OPERATE, resources::renew),
+                new Resource(
+                        "POST",
+                        DEPLOYS + "/{name}/promote",
+                        Access.OPERATE,
+                        request -> resources.decide(request, true)),
+                new Resource(
+                        "POST",
+                        DEPLOYS + "/{name}/roll-back",
+                        Access.OPERATE,
+                        request -> resources.decide(request, false)));
+    }
+
+    private Reply applications() throws IOException {
+        ObjectNode answer = json.createObjectNode();
+        new TreeSet<>(deploys.applications()).forEach(answer.putArray("applications")::add);
+        new TreeSet<>(deploys.deploying()).forEach(answer.putArray("running")::add);
+        return Reply.json(200, json.writeValueAsBytes(answer));
+    }
+
+    private Reply begin(AdminRequest request) throws IOException {
+        DeployRequest wanted;
+        try {
+            wanted = read(json.readTree(request.body()));
+        } catch (JsonProcessingException notJson) {
+            return Reply.text(400, "the body is not JSON");
+        } catch (BadValueException bad) {
+            return Reply.text(400, bad.reason());
+        } catch (IllegalArgumentException bad) {
+            return Reply.text(400, String.valueOf(bad.getMessage()));
+        }
+        Optional<Reply> refusal = wanted.target().flatMap(target -> refusal(request.caller(), target));
+        if (refusal.isPresent()) {
+            return refusal.get();
+        }
+        return answer(deploys.begin(request.variable("name"), wanted), this::status);
+    }
+
+    /** A new target is published as one of {@code scrimp add} is, so the same rules hold. */
+    private Optional<Reply> refusal(Caller caller, String target) {
+        if (ApplicationTarget.isOnDisk(target) && !caller.isAtSocket()) {
+            return Optional.of(
+                    Reply.text(
+                            403,
+                            "a directory or socket can be named only on the machine itself; run scrimp deploy there, as the user of the process or with sudo"));
+        }
+        if (!caller.ownsProcess()) {
+            return Optional.of(
+                    Reply.text(
+                            403,
+                            "only the user of this process and root may name a new target; run the command on its machine as one of them, or send the admin-token"));
+        }
+        return ApplicationTarget.path(target).flatMap(changes::exposure).map(why -> Reply.text(409, why));
+    }
+
+    private static DeployRequest read(JsonNode body) throws BadValueException {
+        if (!body.isObject() || !body.properties().stream().allMatch(field -> FIELDS.contains(field.getKey()))) {
+            throw new BadValueException(
+                    "the body must be an object with some of " + String.join(", ", new TreeSet<>(FIELDS)));
+        }
+        if (!body.has("to") && (body.has("version") || body.has("canary"))) {
+            throw new BadValueException("version and canary need to");
+        }
+        return new DeployRequest(
+                Optional.ofNullable(body.get("to")).map(to -> ApplicationTarget.parse(to.asText())),
+                value(body, "version", ScalarTypes.VERSION),
+                value(body, "canary", ScalarTypes.PERCENT).map(OptionalInt::of).orElse(OptionalInt.empty()),
+                value(body, "timeout", LIMIT).orElse(DeployRequest.TIMEOUT),
+                value(body, "drain-timeout", LIMIT).orElse(DeployRequest.DRAIN_TIMEOUT),
+                body.path("wait-for-streams").asBoolean());
+    }
+
+    private static <T> Optional<T> value(JsonNode body, String field, ScalarType<T> type) throws BadValueException {
+        try {
+            return body.has(field) ? Optional.of(type.parse(body.path(field).asText())) : Optional.empty();
+        } catch (BadValueException bad) {
+            throw new BadValueException(field + " " + bad.reason());
+        }
+    }
+
+    private Reply renew(AdminRequest request) throws IOException {
+        String named = request.parameter("signal").orElse("alive");
+        Optional<Deploys.Signal> signal = Arrays.stream(Deploys.Signal.values())
+                .filter(one -> one.name().equalsIgnoreCase(named))
+                .findFirst();
+        Optional<String> id = request.parameter("id");
+        if (signal.isEmpty() || id.isEmpty()) {
+            return Reply.text(400, "name the deploy with id; signal is alive, succeeded, failed or aborted");
+        }
+        return answer(deploys.renew(request.variable("name"), id.get(), signal.get()), this::status);
+    }
+
+    private Reply status(DeployStatus status) {
+        ObjectNode answer = json.createObjectNode()
+                .put("id", status.id())
+                .put("state", status.state().label())
+                .put("detail", status.detail());
+        status.lines().forEach(answer.putArray("lines")::add);
+        return Reply.json(200, json.text(answer).getBytes(StandardCharsets.UTF_8));
+    }
+
+    private Reply decide(AdminRequest request, boolean promote) throws IOException {
+        String dryRun = request.parameter("dry-run").orElse("false");
+        if (!Set.of("version", "dry-run").containsAll(request.query().keySet())
+                || !Set.of("true", "false").contains(dryRun)) {
+            return Reply.text(400, "the only parameters are version and dry-run=true");
+        }
+        return answer(
+                deploys.decide(
+                        request.variable("name"), promote, request.parameter("version"), Boolean.parseBoolean(dryRun)),
+                this::decided);
+    }
+
+    /** In the form in which load balancers answer a decision about a version. */
+    private Reply decided(DeployStatus status) {
+        String result = status.lines().get(status.lines().size() - 1);
+        if (status.state() == DeployStatus.State.FAILED) {
+            return Reply.text(409, result);
+        }
+        ObjectNode answer = json.createObjectNode().put("message", result);
+        status.warnings().forEach(answer.putArray("effects")::add);
+        return Reply.json(200, json.text(answer).getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static Reply answer(CompletableFuture<DeployStatus> result, Function<DeployStatus, Reply> reply)
+            throws IOException {
+        try {
+            return reply.apply(result.get(WAIT_SECONDS, TimeUnit.SECONDS));
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof DeployRefused refused) {
+                return Reply.text(refused.isUnknown() ? 404 : 409, String.valueOf(refused.getMessage()));
+            }
+            if (e.getCause() instanceof RejectedExecutionException) {
+                return Reply.text(503, "this process is about to stop; try again");
+            }
+            throw new IOException(e);
+        } catch (TimeoutException e) {
+            return Reply.text(
+                    504,
+                    "it has not ended after " + WAIT_SECONDS
+                            + " s and goes on; stop nothing before scrimp status shows the result");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return Reply.text(503, "this process is about to stop; try again");
+        }
+    }
+}

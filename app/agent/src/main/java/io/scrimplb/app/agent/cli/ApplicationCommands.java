@@ -1,0 +1,238 @@
+package io.scrimplb.app.agent.cli;
+
+import io.scrimplb.app.core.cli.AdminClient;
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.ProcessSearch;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.scrimplb.app.agent.api.LocalApplicationResources;
+import io.scrimplb.app.core.api.ReloadResource;
+import io.scrimplb.app.core.config.ApplicationFlag;
+import io.scrimplb.app.core.config.ConfigException;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
+
+/** {@code scrimp add}, {@code remove} and {@code reload}: the commands that change what the processes of this machine offer. */
+public record ApplicationCommands(CommandContext context) {
+    /** The process asks a load balancer twice, and writes a file. */
+    private static final Duration ANSWER = Duration.ofSeconds(40);
+
+    private static final int NOT_FOUND = 404;
+    private static final int CONFLICT = 409;
+    private static final int INVALID = 422;
+    private static final String YES = "Does not ask about what the change takes away";
+
+    public CommandSpec add() {
+        CommandSpec spec = CommandSpecs.create(
+                "add",
+                "Adds an application of this machine. It stays after a restart.",
+                "",
+                "Examples:  scrimp add blog=3000,blog.example.com",
+                "           scrimp add wiki=8082,example.com/wiki",
+                "           scrimp add site=/var/www/site,example.com",
+                "",
+                "It asks the load balancer of this machine, or else the backend. Exit code 0",
+                "means that the application is served, 1 that it was not added. If it would take",
+                "a domain, path or port from another application, or replace one, it asks first.");
+        BooleanSupplier yes = CommandSpecs.flag(spec, YES, "-y", "--yes");
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
+        PositionalParamSpec written = argument(spec, ConfigFlags.APPLICATION, ConfigFlags.TARGET);
+        return CommandSpecs.runs(spec, () -> {
+            ApplicationFlag flag = parse(written.getValue());
+            ProcessSearch search = search(flags);
+            AdminClient process = search.one().orElseThrow();
+            String body = JsonNodeFactory.instance
+                    .objectNode()
+                    .put("application", flag.text())
+                    .toString();
+            String refused = flag.name() + " is not added: ";
+            AdminClient.Reply reply = change(
+                    process, new Change("POST", LocalApplicationResources.PATH, body, refused), yes.getAsBoolean());
+            if (!reply.ok()) {
+                throw failure(process, reply, refused);
+            }
+            JsonNode answer = reply.json();
+            List<String> urls = new ArrayList<>();
+            answer.path("urls").forEach(url -> urls.add(url.asText()));
+            context.out().println(flag.name() + " is served at " + String.join(", ", urls));
+            printNotes(answer.path("takes-away"));
+            printNotes(answer.path("notes"));
+            return ExitCode.OK;
+        });
+    }
+
+    /** @param refused the beginning of the message if it is not made */
+    private record Change(String method, String path, String body, String refused) {}
+
+    /** Makes a change. Unless it is confirmed, tries it first, and asks if it takes something from another application. */
+    private AdminClient.Reply change(AdminClient process, Change change, boolean confirmed) throws IOException {
+        if (confirmed) {
+            return send(process, change.method(), change.path() + "?confirm=true", change.body());
+        }
+        AdminClient.Reply tried = send(process, change.method(), change.path() + "?dry-run=true", change.body());
+        if (!tried.ok()) {
+            return tried;
+        }
+        JsonNode preview = tried.json();
+        List<String> losses = new ArrayList<>();
+        if (preview.has("replaces")) {
+            losses.add("it replaces " + preview.path("replaces").asText());
+        } else if (!preview.path("needs-confirmation").asBoolean()) {
+            return send(process, change.method(), change.path(), change.body());
+        }
+        preview.path("takes-away").forEach(line -> losses.add(line.asText()));
+        if (!context.interactive().getAsBoolean()) {
+            throw new CommandFailure(
+                    ExitCode.FAILURE, change.refused() + String.join("; ", losses) + "; add --yes if you want that");
+        }
+        losses.forEach(context.err()::println);
+        if (!context.confirms("Go on?")) {
+            throw new CommandFailure(ExitCode.FAILURE, change.refused() + "nothing was changed");
+        }
+        return change(process, change, true);
+    }
+
+    private void printNotes(JsonNode lines) {
+        lines.forEach(line -> context.out().println("note: " + line.asText()));
+    }
+
+    private static ApplicationFlag parse(String text) {
+        try {
+            ApplicationFlag flag = ApplicationFlag.parse(text);
+            var unused = flag.toConfig();
+            return flag;
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailure(ExitCode.USAGE, CommandSpecs.oneLine(e));
+        }
+    }
+
+    public CommandSpec remove() {
+        CommandSpec spec = CommandSpecs.create(
+                "remove",
+                "Removes an application of 'scrimp add', or reopens closed paths.",
+                "",
+                "Example:  scrimp remove wiki",
+                "",
+                "Running requests finish. Its paths then belong to the application at /. If that",
+                "lacks a password or another protection that this one has, it asks first.",
+                "The paths of a protected application that has disappeared in any other way stay",
+                "closed until you run this command on a load balancer or a backend of its owner.");
+        BooleanSupplier yes = CommandSpecs.flag(spec, YES, "-y", "--yes");
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
+        PositionalParamSpec named = argument(spec, "NAME", "The application");
+        return CommandSpecs.runs(spec, () -> {
+            String name = QuotedText.line(named.getValue());
+            String target = LocalApplicationResources.PATH + "/" + URLEncoder.encode(name, StandardCharsets.UTF_8);
+            List<JsonNode> removed = new ArrayList<>();
+            List<String> elsewhere = new ArrayList<>();
+            String refused = name + " is not removed: ";
+            for (AdminClient process : search(flags).all()) {
+                AdminClient.Reply reply =
+                        change(process, new Change("DELETE", target, "", refused), yes.getAsBoolean());
+                if (reply.status() == CONFLICT && !removed.isEmpty()) {
+                    elsewhere.add(reply.text());
+                } else if (!reply.ok() && reply.status() != NOT_FOUND) {
+                    throw failure(process, reply, refused);
+                }
+                if (reply.ok()) {
+                    removed.add(reply.json());
+                }
+            }
+            if (removed.isEmpty()) {
+                throw new CommandFailure(
+                        ExitCode.FAILURE,
+                        "this machine has no application " + name
+                                + "; scrimp status shows which machine or static backend offers it");
+            }
+            context.out().println("removed " + name);
+            for (JsonNode answer : removed) {
+                printNotes(answer.path("takes-away"));
+                printNotes(answer.path("notes"));
+            }
+            elsewhere.forEach(why -> context.out().println("note: the backend still offers it: " + why));
+            return ExitCode.OK;
+        });
+    }
+
+    public CommandSpec reload() {
+        CommandSpec spec = CommandSpecs.create(
+                "reload",
+                "Makes the processes of this machine read their configuration again.",
+                "",
+                "Example:  scrimp reload",
+                "",
+                "It names the changes that need a restart. Exit code 3 means that a file has a",
+                "mistake; the process then goes on with what it had.");
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
+        return CommandSpecs.runs(spec, () -> {
+            List<AdminClient> processes = search(flags).all();
+            int code = ExitCode.OK;
+            for (AdminClient process : processes) {
+                AdminClient.Reply reply = send(process, "POST", ReloadResource.PATH, "");
+                if (!reply.ok() && reply.status() != ReloadResource.INVALID) {
+                    throw new CommandFailure(ExitCode.FAILURE, process.refusal(reply));
+                }
+                (reply.ok() ? context.out() : context.err())
+                        .println((processes.size() > 1 ? process.address() + ": " : "") + reply.text());
+                code = reply.ok() ? code : ExitCode.CONFIGURATION;
+            }
+            return code;
+        });
+    }
+
+    private static PositionalParamSpec argument(CommandSpec spec, String label, String description) {
+        PositionalParamSpec argument = PositionalParamSpec.builder()
+                .paramLabel(label)
+                .hideParamSyntax(true)
+                .index("0")
+                .arity("1")
+                .required(true)
+                .type(String.class)
+                .description(description)
+                .build();
+        spec.addPositional(argument);
+        return argument;
+    }
+
+    /** Has found a process. */
+    private ProcessSearch search(ConfigFlags flags) throws ConfigException {
+        ProcessSearch search = ProcessSearch.of(context.locate(flags));
+        if (search.all().isEmpty()) {
+            throw new CommandFailure(
+                    ExitCode.FAILURE,
+                    "no load balancer or backend answers at " + search.places() + "; start one with 'scrimp lb', or "
+                            + ProcessSearch.ADVICE);
+        }
+        return search;
+    }
+
+    private static AdminClient.Reply send(AdminClient process, String method, String target, String body) {
+        try {
+            return process.send(method, target, body, ANSWER);
+        } catch (IOException e) {
+            throw new CommandFailure(
+                    ExitCode.FAILURE,
+                    process.address() + " does not answer (" + IoErrorText.text(e)
+                            + "); scrimp status shows whether anything has changed");
+        }
+    }
+
+    private static CommandFailure failure(AdminClient process, AdminClient.Reply reply, String what) {
+        boolean explained = reply.status() == CONFLICT || reply.status() == INVALID;
+        return new CommandFailure(ExitCode.FAILURE, what + (explained ? reply.text() : process.refusal(reply)));
+    }
+}

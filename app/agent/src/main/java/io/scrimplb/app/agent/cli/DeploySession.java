@@ -1,0 +1,186 @@
+package io.scrimplb.app.agent.cli;
+
+import io.scrimplb.app.core.cli.AdminClient;
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.Terminal;
+import io.scrimplb.app.core.cli.TextTable;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.core.cli.AdminClient.Reply;
+import io.scrimplb.app.agent.deploy.DeployStatus;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+
+/** Follows a deploy to its end. It shows the progress, runs the user's command, and renews the lease with each question. */
+final class DeploySession {
+    private static final long POLL_MILLIS = 40;
+
+    /** For one answer, and for a process that refuses connections. The lease has ended by then. */
+    private static final Duration SILENCE = Duration.ofSeconds(15);
+
+    /** What shells return for a command that cannot be started. */
+    private static final int NOT_STARTED = 127;
+
+    private static final String CLEAR_LINE = "\r\u001b[K";
+
+    /** Fits into one line of most terminals. */
+    private static final int DETAIL_COLUMNS = 70;
+
+    private final CommandContext context;
+    private final AdminClient process;
+    private final String renewal;
+    private final long startNanos = System.nanoTime();
+    private JsonNode status;
+    private int shownLines;
+    private String shownDetail = "";
+    private volatile boolean ended;
+
+    /** @param begun the answer to the request that began it */
+    DeploySession(CommandContext context, AdminClient process, String resource, JsonNode begun) {
+        this.context = context;
+        this.process = process;
+        this.renewal = resource + "/renew?id=" + begun.path("id").asText() + "&signal=";
+        this.status = begun;
+    }
+
+    /**
+     * @param command empty if the application moves to another target
+     * @return the exit code
+     */
+    int follow(List<String> command) throws InterruptedException {
+        Terminal.atExit(this::abort);
+        try {
+            awaitChange("alive");
+            int code = is(DeployStatus.State.HOLDING) ? run(command) : ExitCode.OK;
+            if (is(DeployStatus.State.HOLDING)) {
+                awaitChange(code == ExitCode.OK ? "succeeded" : "failed");
+            }
+            if (is(DeployStatus.State.FAILED)) {
+                JsonNode lines = status.path("lines");
+                throw new CommandFailure(
+                        code == ExitCode.OK ? ExitCode.FAILURE : code,
+                        lines.path(lines.size() - 1).asText());
+            }
+            return code;
+        } finally {
+            ended = true;
+            showDetail("");
+        }
+    }
+
+    /** Waits until the deploy has ended, or needs the command. */
+    private void awaitChange(String signal) throws InterruptedException {
+        while (true) {
+            renew(signal);
+            show(true);
+            if (!is(DeployStatus.State.WORKING)) {
+                return;
+            }
+            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+        }
+    }
+
+    /** Waits for the command whatever becomes of the deploy, because it has the terminal. */
+    private int run(List<String> command) throws InterruptedException {
+        context.out().println("running " + String.join(" ", command));
+        context.out().flush();
+        Process running;
+        try {
+            running = new ProcessBuilder(command).inheritIO().start();
+        } catch (IOException e) {
+            context.err()
+                    .println("scrimp: " + command.get(0) + " cannot be started: "
+                            + Objects.requireNonNullElse(e.getCause(), e).getMessage());
+            return NOT_STARTED;
+        }
+        try {
+            while (is(DeployStatus.State.HOLDING) && !running.waitFor(1, TimeUnit.SECONDS)) {
+                renew("alive");
+                show(false);
+            }
+        } finally {
+            running.waitFor();
+        }
+        if (running.exitValue() != ExitCode.OK) {
+            context.err().println("scrimp: " + command.get(0) + " exited with " + running.exitValue());
+        } else if (is(DeployStatus.State.WORKING)) {
+            // The lease has run out, as after Ctrl-Z.
+            awaitChange("alive");
+        }
+        return running.exitValue();
+    }
+
+    private void renew(String signal) throws InterruptedException {
+        long start = System.nanoTime();
+        while (true) {
+            try {
+                Reply reply = process.send("POST", renewal + signal, "", SILENCE);
+                if (!reply.ok()) {
+                    throw lost(reply.text());
+                }
+                status = reply.json();
+                return;
+            } catch (IOException e) {
+                if (System.nanoTime() - start > SILENCE.toNanos()) {
+                    throw lost(process.address() + " does not answer (" + IoErrorText.text(e) + ")");
+                }
+                TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+            }
+        }
+    }
+
+    private static CommandFailure lost(String why) {
+        return new CommandFailure(
+                ExitCode.FAILURE,
+                "the result of the deploy is not known: " + why
+                        + "; stop nothing before scrimp status shows what serves");
+    }
+
+    /** Without this, the deploy ends when its lease does. */
+    private void abort() {
+        if (!ended) {
+            try {
+                process.post(renewal + "aborted");
+                context.err()
+                        .println(
+                                "\nscrimp: interrupted; the requests are released as soon as the application answers, and a switch that has begun is finished");
+            } catch (IOException e) {
+                context.err().println("\nscrimp: interrupted; the deploy ends by itself in a moment");
+            }
+            context.err().flush();
+        }
+    }
+
+    private boolean is(DeployStatus.State state) {
+        return status.path("state").asText().equals(state.label());
+    }
+
+    /** @param withDetail whether the last line of the terminal is free for the progress */
+    private void show(boolean withDetail) {
+        JsonNode lines = status.path("lines");
+        // The reason of a failure goes to standard error.
+        for (int end = lines.size() - (is(DeployStatus.State.FAILED) ? 1 : 0); shownLines < end; shownLines++) {
+            showDetail("");
+            context.out().println(lines.path(shownLines).asText());
+        }
+        String detail = status.path("detail").asText();
+        long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
+        showDetail(
+                withDetail && !detail.isEmpty() ? TextTable.cut("  " + seconds + " s  " + detail, DETAIL_COLUMNS) : "");
+        context.out().flush();
+    }
+
+    private void showDetail(String text) {
+        if (!text.equals(shownDetail) && context.interactive().getAsBoolean()) {
+            context.out().print(CLEAR_LINE + text);
+            context.out().flush();
+            shownDetail = text;
+        }
+    }
+}

@@ -1,0 +1,244 @@
+package io.scrimplb.app.agent.cli;
+
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.ProcessApi;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.PrintWriter;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Drains a backend from a load balancer. It changes the shared configuration, so it also works while the backend is away,
+ * and lasts until it is undone. Not thread-safe.
+ */
+final class OperatorDrain {
+    private static final String CONFIG = "/api/v1/config/";
+    private static final String COMMENT = "?comment=scrimp+drain";
+    private static final String DRY_RUN = "?dry-run=true";
+    private static final long POLL_MILLIS = 200;
+    private static final Set<String> OUT_OF_SERVICE = Set.of("draining", "disabled");
+
+    private final ProcessApi loadBalancer;
+    private final PrintWriter out;
+    /** Name of the machine, which stays the same when the backend restarts. */
+    private final String host;
+    /** Name in the shared configuration: the machine, or one of several backends on it. */
+    private final String target;
+
+    private final Set<String> handles = new TreeSet<>();
+    private final Optional<String> application;
+    private final String query;
+
+    /**
+     * @param name of the backend's machine, which means all backends there, or of this run of one backend, as the status
+     *     shows it
+     * @param dryRun only says what would happen
+     */
+    OperatorDrain(ProcessApi loadBalancer, PrintWriter out, String name, Optional<String> application, boolean dryRun) {
+        this.loadBalancer = loadBalancer;
+        this.out = out;
+        this.application = application;
+        this.query = dryRun ? DRY_RUN : COMMENT;
+        Map<String, String> hosts = new TreeMap<>();
+        Set<String> present = new TreeSet<>();
+        for (JsonNode member : loadBalancer.get("/api/v1/status").path("members")) {
+            if (member.path("role").asText().equals("backend")) {
+                hosts.put(member.path("name").asText(), member.path("host").asText());
+                if (!member.path("state").asText().equals("away")) {
+                    present.add(member.path("name").asText());
+                }
+            }
+        }
+        this.host = hosts.containsValue(name) ? name : hosts.getOrDefault(name, "");
+        if (host.isEmpty()) {
+            throw new CommandFailure(
+                    ExitCode.FAILURE,
+                    "no backend is called " + name + "; "
+                            + (hosts.isEmpty()
+                                    ? "there is none at all"
+                                    : "there are " + String.join(", ", new TreeSet<>(hosts.values()))));
+        }
+        boolean alone = present.stream().allMatch(other -> other.equals(name) || !host.equals(hosts.get(other)));
+        this.target = alone ? host : name;
+        hosts.forEach((handle, machine) -> {
+            if (target.equals(machine) || target.equals(handle)) {
+                handles.add(handle);
+            }
+        });
+    }
+
+    /** @param undo puts it back into service */
+    void apply(boolean undo) {
+        if (undo && application.isPresent() && isDrainedAsAWhole(target)) {
+            throw new CommandFailure(
+                    ExitCode.FAILURE,
+                    target + " is drained with all its applications; use --undo without an application");
+        }
+        if (undo && !target.equals(host) && isDrainedAsAWhole(host)) {
+            throw new CommandFailure(
+                    ExitCode.FAILURE, host + " is drained with all its backends; use --undo with --backend " + host);
+        }
+        JsonNode saved = application.isPresent() ? applyTo(application.get(), undo) : applyToAll(undo);
+        JsonNode effects = saved.path("effects");
+        if (query.equals(DRY_RUN)) {
+            out.println(effects.isEmpty() ? "this would change nothing" : "nothing is changed yet; this would happen:");
+        } else {
+            out.println((undo ? "in service again: " : "draining: ") + what() + " ("
+                    + saved.path("message").asText() + ")");
+        }
+        // Such as that an application has no endpoint left.
+        effects.forEach(effect -> out.println("- " + effect.asText()));
+    }
+
+    private boolean isDrainedAsAWhole(String member) {
+        return loadBalancer
+                .find(CONFIG + "members/" + encoded(member))
+                .filter(document -> document.has("state"))
+                .isPresent();
+    }
+
+    private String what() {
+        return application.map(name -> name + " at " + target).orElse(target);
+    }
+
+    private JsonNode applyToAll(boolean undo) {
+        if (undo) {
+            // Some of its applications or backends may have been drained one by one.
+            for (JsonNode each : loadBalancer.get("/api/v1/applications").path("applications")) {
+                String name = each.path("name").asText();
+                if (isDrained(name, each.path("endpoints"))) {
+                    new OperatorDrain(loadBalancer, out, target, Optional.of(name), query.equals(DRY_RUN))
+                            .applyTo(name, true);
+                }
+            }
+            for (String handle : handles) {
+                if (!handle.equals(target) && isDrainedAsAWhole(handle)) {
+                    applyToMember(handle, true);
+                }
+            }
+        }
+        return applyToMember(target, undo);
+    }
+
+    private JsonNode applyToMember(String member, boolean undo) {
+        return loadBalancer.patch(CONFIG + "members/" + encoded(member) + query, state(undo));
+    }
+
+    private boolean isDrained(String name, JsonNode endpoints) {
+        JsonNode decided = null;
+        for (JsonNode endpoint : endpoints) {
+            if (handles.contains(endpoint.path("member").asText())) {
+                if (decided == null) {
+                    decided = loadBalancer
+                            .find(CONFIG + "applications/" + encoded(name))
+                            .map(document -> document.path("endpoints"))
+                            .orElse(MissingNode.getInstance());
+                }
+                if (decided.path(endpoint.path("address").asText()).has("state")) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private JsonNode applyTo(String name, boolean undo) {
+        ObjectNode patch = JsonNodeFactory.instance.objectNode();
+        ObjectNode endpoints = patch.putObject("endpoints");
+        endpoints().forEach(endpoint -> endpoints.set(endpoint.path("address").asText(), state(undo)));
+        if (endpoints.isEmpty()) {
+            throw new CommandFailure(ExitCode.FAILURE, target + " has no endpoint of an application " + name);
+        }
+        return loadBalancer.patch(CONFIG + "applications/" + encoded(name) + query, patch);
+    }
+
+    /** Null removes the value (RFC 7396). */
+    private static ObjectNode state(boolean undo) {
+        ObjectNode state = JsonNodeFactory.instance.objectNode();
+        return undo ? state.putNull("state") : state.put("state", "draining");
+    }
+
+    /** The endpoints to drain, as all load balancers see them. */
+    private List<JsonNode> endpoints() {
+        return endpoints(loadBalancer.get("/api/v1/applications"));
+    }
+
+    private List<JsonNode> endpoints(JsonNode answer) {
+        List<JsonNode> found = new ArrayList<>();
+        for (JsonNode each : answer.path("applications")) {
+            if (application.isEmpty()
+                    || application.get().equals(each.path("name").asText())) {
+                for (JsonNode endpoint : each.path("endpoints")) {
+                    if (handles.contains(endpoint.path("member").asText())) {
+                        found.add(endpoint);
+                    }
+                }
+            }
+        }
+        return found;
+    }
+
+    /** Waits until all load balancers have taken it out of service, and no request is in flight to it. */
+    void await(Duration limit, boolean withStreams) throws InterruptedException {
+        long start = System.nanoTime();
+        while (true) {
+            JsonNode answer = loadBalancer.get("/api/v1/applications");
+            List<JsonNode> endpoints = endpoints(answer);
+            int streams = withStreams
+                    ? 0
+                    : endpoints.stream()
+                            .mapToInt(endpoint -> endpoint.path("streams").asInt())
+                            .sum();
+            int inFlight = endpoints.stream()
+                            .mapToInt(endpoint -> endpoint.path("in-flight").asInt())
+                            .sum()
+                    - streams;
+            boolean known = answer.path("unanswered").isEmpty();
+            // If only some load balancers see this state, the answer names them.
+            boolean applied = endpoints.stream()
+                    .allMatch(endpoint ->
+                            OUT_OF_SERVICE.contains(endpoint.path("state").asText())
+                                    && endpoint.path("load-balancers").isMissingNode());
+            // After the question above, so that one that drops out in between is in one of the two answers.
+            JsonNode unreachable =
+                    loadBalancer.get("/api/v1/config?kind=defaults").at("/load-balancers/unreachable");
+            if (known && applied && inFlight <= 0 && unreachable.isEmpty()) {
+                out.println(DrainCommand.drained(what(), streams));
+                return;
+            }
+            if (System.nanoTime() - start > limit.toNanos()) {
+                if (!unreachable.isEmpty()) {
+                    throw new CommandFailure(ExitCode.FAILURE, DrainCommand.unreachable(unreachable));
+                }
+                List<String> silent = new ArrayList<>();
+                answer.path("unanswered").forEach(name -> silent.add(name.asText()));
+                throw new CommandFailure(
+                        ExitCode.FAILURE,
+                        known
+                                ? "the time is up, and requests or connections are still in flight to " + what() + ": "
+                                        + inFlight
+                                : "no answer from " + String.join(", ", silent)
+                                        + ", so requests may still be in flight to " + what());
+            }
+            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+        }
+    }
+
+    private static String encoded(String segment) {
+        return URLEncoder.encode(segment, StandardCharsets.UTF_8).replace("+", "%20");
+    }
+}

@@ -1,0 +1,234 @@
+package io.scrimplb.app.agent.containers;
+
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.core.config.ApplicationLabels;
+import io.scrimplb.app.core.config.ApplicationSettings;
+import io.scrimplb.app.core.config.ConfigException;
+import io.scrimplb.app.core.config.DockerConfig;
+import io.scrimplb.app.core.config.UnreadableDefinitions;
+import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.agent.containers.engine.Container;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the labels of one container ask for.
+ *
+ * @param applications none if there is a problem
+ * @param problems why it is not served, one line each
+ * @param closed its applications with nothing but their names and routes, as far as those can be read; they count if there is a problem
+ * @param service the same for the replicas of a Compose service, and for a container that replaces one of the same name
+ * @param joins whether it is a further endpoint of an application with the same routes, if that one says so too. Otherwise its name decides
+ */
+record ContainerLabels(
+        List<Labelled> applications,
+        List<String> problems,
+        List<ApplicationConfig> closed,
+        String service,
+        boolean joins) {
+    /**
+     * An application at a port of the container.
+     *
+     * @param replaced the same for the time in which its last container is replaced
+     * @param settings those of {@code config}, as a load balancer without defaults would read them
+     */
+    record Labelled(ApplicationConfig config, ApplicationConfig replaced, ApplicationSettings settings) {
+        Labelled(ApplicationConfig config, ApplicationConfig replaced) {
+            this(
+                    config,
+                    replaced,
+                    ApplicationDefaults.BUILT_IN
+                            .of("", config.options().settings(), refusal -> {})
+                            .orElseThrow());
+        }
+    }
+
+    static final ContainerLabels NONE = new ContainerLabels(List.of(), List.of(), List.of(), "", false);
+    static final String COMPOSE = "com.docker.compose.";
+
+    /** The labels that name a service of Compose. */
+    static final List<String> SERVICE = List.of(COMPOSE + "project", COMPOSE + "service");
+
+    private static final String PREFIX = ApplicationLabels.ROOT + ".";
+    private static final int MAX_NAME_CHARS = 64;
+    private static final int MAX_PROBLEMS = 5;
+
+    private static final String NAME = "name";
+    private static final String UDP_PORT = "/udp";
+    private static final Set<String> DOMAINS = Set.of("domains", "domain");
+    private static final Set<String> PORT = Set.of("port", "application-port");
+    private static final Set<String> ROUTES = Set.of("domains", "domain", "paths", "listen-port");
+
+    /** An engine takes up to 10 s to stop a container, and then starts the next one. */
+    private static final Map<String, String> PATIENT = Map.of("queue-size", "1000", "queue-timeout", "30s");
+
+    static ContainerLabels read(Container container, Set<DockerConfig.Labels> kinds) {
+        Map<String, String> own = new HashMap<>();
+        container.labels().forEach((label, value) -> {
+            if (label.startsWith(PREFIX)) {
+                own.put(label.substring(PREFIX.length()), value);
+            }
+        });
+        String enable = own.remove("enable");
+        // 'compose run' copies the labels of the service.
+        if ("false".equalsIgnoreCase(enable)
+                || "true".equalsIgnoreCase(container.labels().get(COMPOSE + "oneoff"))) {
+            return NONE;
+        }
+        Translation traefik =
+                kinds.contains(DockerConfig.Labels.TRAEFIK) ? TraefikLabels.of(container) : Translation.NONE;
+        boolean virtualHost = kinds.contains(DockerConfig.Labels.VIRTUAL_HOST) && traefik.equals(Translation.NONE);
+        Translation foreign =
+                has(own, DOMAINS) ? Translation.NONE : virtualHost ? VirtualHostVariables.of(container) : traefik;
+        boolean translated = !foreign.equals(Translation.NONE);
+        if (own.isEmpty() && enable == null && !translated) {
+            return NONE;
+        }
+        String subject = "container " + QuotedText.printable(container.name());
+        List<String> problems = new ArrayList<>();
+        foreign.refusals()
+                .forEach(why -> problems.add(subject + " is not served: " + why
+                        + "; give it labels of scrimp that do the same, with scrimp.domains"));
+        if (enable != null && !enable.equalsIgnoreCase("true")) {
+            problems.add(subject + " scrimp.enable: must be true or false, not " + QuotedText.quote(enable));
+        }
+        Map<String, Map<String, String>> wanted = translated ? foreign.applications() : Map.of("", Map.of());
+        List<Labelled> applications = new ArrayList<>();
+        List<ApplicationConfig> closed = new ArrayList<>();
+        wanted.forEach((part, theirs) -> {
+            Map<String, String> labels = new HashMap<>(theirs);
+            if (has(own, PORT)) {
+                labels.keySet().removeAll(PORT);
+            }
+            labels.putAll(own);
+            labels.put(NAME, name(container, own.get(NAME), wanted.size() > 1 ? part : ""));
+            try {
+                applications.add(application(container, labels));
+            } catch (ConfigException bad) {
+                bad.problems().forEach(problem -> problems.add(problem.toString()));
+            }
+            closed.add(UnreadableDefinitions.inLabels(labels, fitting(labels.getOrDefault(NAME, ""), MAX_NAME_CHARS)));
+        });
+        // nginx-proxy balances all containers of one host.
+        boolean joins = !own.containsKey(NAME)
+                && ((translated && virtualHost) || !container.labels().containsKey(COMPOSE + "service"));
+        return new ContainerLabels(
+                problems.isEmpty() ? applications : List.of(),
+                problems.stream().distinct().limit(MAX_PROBLEMS).toList(),
+                closed,
+                service(container),
+                joins);
+    }
+
+    /** Whether the container does not ask to be served. */
+    boolean isEmpty() {
+        return applications.isEmpty() && problems.isEmpty();
+    }
+
+    /** The same labels for a container that is not served, with one more reason. */
+    ContainerLabels refused(Container container, String why) {
+        List<String> all = new ArrayList<>(problems);
+        all.add("container " + QuotedText.printable(container.name()) + " is not served: " + why);
+        return new ContainerLabels(List.of(), all, closed, service, joins);
+    }
+
+    /** Identifies the Compose service, or else the container. Unlike application names, these identifiers cannot collide by chance. */
+    private static String service(Container container) {
+        return container.labels().containsKey(COMPOSE + "service")
+                ? SERVICE.stream()
+                        .map(label -> container.labels().getOrDefault(label, ""))
+                        .collect(Collectors.joining("/"))
+                : container.name();
+    }
+
+    private static Labelled application(Container container, Map<String, String> written) throws ConfigException {
+        Map<String, String> labels = new HashMap<>(written);
+        for (String key : PORT) {
+            String port = labels.getOrDefault(key, "");
+            // As in docker run -p.
+            if (port.endsWith(UDP_PORT)
+                    && labels.getOrDefault("protocol", "udp").equalsIgnoreCase("udp")) {
+                labels.putAll(Map.of(key, port.substring(0, port.length() - UDP_PORT.length()), "protocol", "udp"));
+            }
+        }
+        boolean udp = "udp".equalsIgnoreCase(labels.get("protocol"));
+        Set<Integer> exposed = udp ? container.exposedUdp() : container.exposed();
+        boolean portKnown = has(labels, PORT) || exposed.size() == 1;
+        if (!has(labels, PORT)) {
+            labels.put("port", exposed.stream().findFirst().orElse(1).toString());
+        }
+        // A container is stopped without a drain.
+        if (labels.getOrDefault("protocol", "http").equalsIgnoreCase("http")) {
+            labels.putIfAbsent("always-reuse", "false");
+        }
+        // First, because a misspelt label also looks like a missing one.
+        ApplicationConfig config = ApplicationLabels.read(container.name(), labels);
+        if (!has(labels, ROUTES)) {
+            throw missing(
+                    container,
+                    "domains",
+                    "is required; without it the container would get the requests of all unknown hosts");
+        }
+        if (!portKnown) {
+            throw missing(
+                    container,
+                    "port",
+                    "is required, because the container exposes "
+                            + (!exposed.isEmpty()
+                                    ? "several ports: " + QuotedText.line(exposed.toString())
+                                    : udp
+                                            ? "no UDP port"
+                                            : container.exposedUdp().isEmpty()
+                                                    ? "no port"
+                                                    : "only UDP; write it as "
+                                                            + container
+                                                                    .exposedUdp()
+                                                                    .iterator()
+                                                                    .next() + UDP_PORT));
+        }
+        if (!udp) {
+            PATIENT.forEach(labels::putIfAbsent);
+        }
+        return new Labelled(config, ApplicationLabels.read(container.name(), labels));
+    }
+
+    private static ConfigException missing(Container container, String key, String message) {
+        return new ConfigException(
+                List.of(new ConfigProblem(new ValueOrigin.Container(container.name()), PREFIX + key, message)));
+    }
+
+    /** Whether there is a label for one of these keys, or for an element of it. */
+    private static boolean has(Map<String, String> labels, Set<String> keys) {
+        return labels.keySet().stream().anyMatch(label -> keys.contains(label.split("[.\\[]", -1)[0]));
+    }
+
+    /** With the project, because many projects have a service {@code web}. */
+    private static String name(Container container, @Nullable String written, String part) {
+        if (written != null && part.isEmpty()) {
+            return written;
+        }
+        String project = container.labels().getOrDefault(COMPOSE + "project", "");
+        String service = container.labels().get(COMPOSE + "service");
+        String base = service == null
+                ? container.name()
+                : project.isEmpty() || project.equals(service) ? service : project + "-" + service;
+        return fitting(Objects.requireNonNullElse(written, base) + (part.isEmpty() ? "" : "-" + part), MAX_NAME_CHARS);
+    }
+
+    /** With only the characters of a name, and shortened so that it stays unique. */
+    static String fitting(String text, int chars) {
+        String name = text.replaceAll("[^A-Za-z0-9._-]", "_");
+        return name.length() <= chars
+                ? name
+                : name.substring(0, chars - 9) + "-" + Integer.toHexString(text.hashCode());
+    }
+}

@@ -1,0 +1,519 @@
+package io.scrimplb.app.agent.containers;
+
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationSettings;
+import io.scrimplb.app.core.config.DockerConfig;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.agent.containers.ContainerLabels.Labelled;
+import io.scrimplb.app.agent.containers.ContainerNetworks.Way;
+import io.scrimplb.app.agent.containers.engine.Container;
+import io.scrimplb.app.agent.containers.engine.Container.State;
+import io.scrimplb.app.agent.containers.engine.Image;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.NamedEndpoint;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The containers of an engine, and the applications that follow from them. A container is an endpoint while it runs, is healthy, has
+ * accepted a connection unless it uses UDP, and has not been asked to end. An application without such a container keeps its routes and filters.
+ *
+ * <p>An application belongs to the service of its first container. Containers of other services join it only with the same filters and
+ * routes, or stand in while none of its own is ready. One that was already waiting cannot end a protection in that way. Has no I/O and no clock. Not thread-safe.
+ */
+final class ContainerTable {
+    /** So long after its last container was deleted, an application counts as being replaced. Then it counts as removed. */
+    static final Duration REPLACEMENT = Duration.ofSeconds(30);
+
+    /** A container that still runs so long after a signal has ignored it. */
+    static final Duration SIGNAL_IGNORED = Duration.ofMinutes(2);
+
+    /** A container that accepts no connection for so long is a problem. */
+    static final Duration SILENT = Duration.ofSeconds(5);
+
+    /** The same for one whose own health check has not passed yet. */
+    static final Duration SLOW = Duration.ofSeconds(60);
+
+    /** A port of one run of a container. */
+    record Port(Container container, int number, boolean udp) {}
+
+    /**
+     * What to announce.
+     *
+     * @param containers the ids of those that belong to each application, whether they run or not. If some may sleep, only those
+     */
+    record Result(List<ApplicationConfig> applications, List<String> problems, Map<String, List<String>> containers) {}
+
+    private static final class Entry {
+        private Container container;
+        private Image image;
+        private ContainerLabels labels;
+
+        /** When it got its present state. */
+        private Instant since;
+
+        /** When it was asked to end; null if it was not. */
+        private @Nullable Instant signalled;
+
+        /** Whether an event has made what is known of it outdated. */
+        private boolean outdated;
+
+        private final Map<Integer, Way> ways = new HashMap<>();
+
+        /** The ways that have failed, by port. */
+        private final Map<Integer, List<Way>> tried = new HashMap<>();
+
+        Entry(Container container, Image image, ContainerLabels labels, Instant since) {
+            this.image = image;
+            this.container = container;
+            this.labels = labels;
+            this.since = since;
+        }
+
+        boolean isUp() {
+            return container.state() == State.RUNNING && signalled == null && !outdated;
+        }
+
+        boolean maySleep() {
+            return labels.applications().stream()
+                    .anyMatch(one -> one.config().sleep().isPresent());
+        }
+
+        void forgetWays() {
+            ways.clear();
+            tried.clear();
+        }
+    }
+
+    /** A container that asks to be an endpoint of an application. */
+    private record Candidate(Entry entry, Labelled application) {
+        /** Empty unless it can take requests. */
+        Optional<Way> way() {
+            return Optional.ofNullable(entry.ways.get(application.config().applicationPort()))
+                    .filter(way -> entry.isUp());
+        }
+
+        String service() {
+            return entry.labels.service();
+        }
+    }
+
+    /** An application that has containers, or had until lately. */
+    private static final class Known {
+        private Labelled latest;
+        private boolean joins;
+
+        /** The service to which it belongs; null while only containers with wrong labels have asked for it. */
+        private @Nullable String owner;
+
+        /** When the owner last had a container. */
+        private Instant ownerSeen = Instant.EPOCH;
+
+        /** When the newest container of the owner was created. */
+        private Instant ownerCreated = Instant.EPOCH;
+
+        /** When a container of the owner was last ready; before that, when the application was first seen. */
+        private Instant ownerReady;
+
+        /** The oldest first. */
+        private List<Candidate> candidates = new ArrayList<>();
+
+        private Instant lastSeen = Instant.EPOCH;
+        private Instant lastReady = Instant.EPOCH;
+        private List<Entry> entries = new ArrayList<>();
+        private List<ApplicationConfig> endpoints = new ArrayList<>();
+
+        Known(Labelled latest, Instant now) {
+            this.latest = latest;
+            this.ownerReady = now;
+        }
+
+        /**
+         * Whether a container of another service may take the place of the owner. If the owner is protected, the container must have been
+         * created after the owner was last ready, or protect all its routes. One that is older than the owner also needs the same filters.
+         */
+        boolean mayBeReplacedBy(Candidate other) {
+            Instant created = other.entry().container.created();
+            Labelled application = other.application();
+            boolean protects = application.settings().hasFiltersOf(latest.settings())
+                    || (isProtected(application) && created.isAfter(ownerCreated));
+            return !isProtected(latest)
+                    || created.isAfter(ownerReady)
+                    || (protects && covers(application.config(), latest.config()));
+        }
+
+        private static boolean isProtected(Labelled application) {
+            return application.settings().filters().stream().anyMatch(ApplicationSettings::outlastsItsApplication);
+        }
+
+        /** Also counts a container that has an invalid label, or for which another service stands in. */
+        boolean hasContainerOfOwner() {
+            return Stream.concat(entries.stream(), candidates.stream().map(Candidate::entry))
+                    .anyMatch(entry -> entry.labels.service().equals(owner));
+        }
+    }
+
+    private final Set<DockerConfig.Labels> kinds;
+    private final Map<String, Entry> entries = new HashMap<>();
+    private final Map<String, Known> applications = new TreeMap<>();
+
+    ContainerTable(Set<DockerConfig.Labels> kinds) {
+        this.kinds = kinds;
+    }
+
+    /** What is known about the image of a container; empty if it has not been inspected with success. */
+    Optional<Image> imageOf(Container container) {
+        return Optional.ofNullable(entries.get(container.id()))
+                .filter(entry -> entry.container.image().equals(container.image()) && !entry.labels.isEmpty())
+                .map(entry -> entry.image)
+                .filter(image -> image.failure().isEmpty());
+    }
+
+    /** The ids of the containers that are not served because their images could not be inspected. */
+    List<String> withUnknownImages() {
+        return entries.values().stream()
+                .filter(entry -> entry.image.failure().isPresent())
+                .map(entry -> entry.container.id())
+                .toList();
+    }
+
+    /** Takes what the engine says now. */
+    void put(Container container, Image image, Instant now) {
+        Entry entry = entries.computeIfAbsent(
+                container.id(), id -> new Entry(container, image, InheritedLabels.read(container, image, kinds), now));
+        Container before = entry.container;
+        entry.container = container;
+        entry.outdated = false;
+        if (!before.name().equals(container.name())
+                || !before.exposed().equals(container.exposed())
+                || !before.exposedUdp().equals(container.exposedUdp())
+                || !before.labels().equals(container.labels())
+                || !entry.image.equals(image)) {
+            entry.image = image;
+            entry.labels = InheritedLabels.read(container, image, kinds);
+        }
+        boolean sameRun = before.run().equals(container.run());
+        if (!sameRun || before.state() != container.state()) {
+            entry.since = now;
+        }
+        if (!sameRun || container.state() == State.STOPPED) {
+            entry.signalled = null;
+        }
+        // A way stays while the container joins further networks.
+        if (!sameRun
+                || container.state() == State.STOPPED
+                || !container
+                        .networking()
+                        .networks()
+                        .containsAll(before.networking().networks())
+                || !container
+                        .networking()
+                        .published()
+                        .equals(before.networking().published())
+                || !container
+                        .networking()
+                        .publishedUdp()
+                        .equals(before.networking().publishedUdp())) {
+            entry.forgetWays();
+        }
+    }
+
+    void remove(String id) {
+        entries.remove(id);
+    }
+
+    /** A container has got a signal. The engine still says that it runs. */
+    void signalled(String id, int signal, Instant now) {
+        Entry entry = entries.get(id);
+        if (entry != null && entry.container.endsBy(signal)) {
+            entry.signalled = now;
+        }
+    }
+
+    /** A container has ended or was paused. It gets no requests until the next {@link #put}. */
+    void interrupted(String id) {
+        Entry entry = entries.get(id);
+        if (entry != null) {
+            entry.outdated = true;
+            entry.signalled = null;
+            entry.forgetWays();
+        }
+    }
+
+    List<Container> containers() {
+        return entries.values().stream().map(entry -> entry.container).toList();
+    }
+
+    /** The ports to which a way has to be found. */
+    Set<Port> unreached() {
+        Set<Port> ports = new HashSet<>();
+        for (Entry entry : entries.values()) {
+            entry.labels.applications().stream()
+                    .map(one -> new Port(
+                            entry.container,
+                            one.config().applicationPort(),
+                            !one.config().protocol().usesTcp()))
+                    .filter(port -> entry.isUp() && !entry.ways.containsKey(port.number()))
+                    .forEach(ports::add);
+        }
+        return ports;
+    }
+
+    /**
+     * Takes the outcome of a search. It is ignored if the container has changed meanwhile.
+     *
+     * @param found empty if none of the ways has answered
+     */
+    void searched(Port port, List<Way> tried, Optional<Way> found) {
+        Entry entry = entries.get(port.container().id());
+        if (entry != null && entry.isUp() && entry.container.equals(port.container())) {
+            entry.tried.put(port.number(), tried);
+            found.ifPresent(way -> entry.ways.put(port.number(), way));
+        }
+    }
+
+    /**
+     * Decides what to announce. Call it after each change, and about once a second.
+     *
+     * @param connected whether the engine answers. Otherwise no application counts as removed
+     */
+    Result result(Instant now, boolean connected) {
+        for (Known known : applications.values()) {
+            known.lastSeen = known.entries.isEmpty() && known.candidates.isEmpty() && connected ? known.lastSeen : now;
+            known.lastReady = known.endpoints.isEmpty() ? known.lastReady : now;
+            known.ownerSeen = known.hasContainerOfOwner() || !connected ? now : known.ownerSeen;
+            known.candidates = new ArrayList<>();
+            known.entries = new ArrayList<>();
+            known.endpoints = new ArrayList<>();
+        }
+        List<String> problems = new ArrayList<>();
+        List<Entry> oldestFirst = new ArrayList<>(entries.values());
+        oldestFirst.sort(Comparator.comparing((Entry entry) -> entry.container.created())
+                .thenComparing(entry -> entry.container.name()));
+        for (Entry entry : oldestFirst) {
+            if (entry.signalled != null && !now.isBefore(entry.signalled.plus(SIGNAL_IGNORED))) {
+                entry.signalled = null;
+                entry.forgetWays();
+            }
+            problems.addAll(entry.labels.problems());
+            for (Labelled application : entry.labels.applications()) {
+                add(entry, application, now);
+                trouble(entry, application.config(), now)
+                        .ifPresent(why -> problems.add("container " + QuotedText.printable(entry.container.name())
+                                + " gets no requests: " + why));
+            }
+        }
+        List<ApplicationConfig> announced = new ArrayList<>();
+        applications.forEach((name, known) -> admit(name, known, now, problems));
+        oldestFirst.stream()
+                .filter(entry -> !entry.labels.problems().isEmpty())
+                .forEach(entry -> entry.labels.closed().forEach(routes -> announced.add(close(entry, routes))));
+        applications
+                .values()
+                .removeIf(known -> known.entries.isEmpty()
+                        && known.candidates.isEmpty()
+                        && !now.isBefore(known.lastSeen.plus(REPLACEMENT)));
+        Map<String, List<String>> containers = new HashMap<>();
+        applications.forEach((name, known) -> {
+            announced.addAll(known.endpoints);
+            if (known.endpoints.isEmpty()) {
+                unclaimed(withoutEndpoint(name, known, now)).ifPresent(announced::add);
+            }
+            boolean sleeps = known.entries.stream().anyMatch(Entry::maySleep);
+            containers.put(
+                    name,
+                    known.entries.stream()
+                            .filter(entry -> entry.labels.problems().isEmpty() && entry.maySleep() == sleeps)
+                            .map(entry -> entry.container.id())
+                            .distinct()
+                            .toList());
+        });
+        return new Result(announced, problems.stream().distinct().toList(), containers);
+    }
+
+    private void add(Entry entry, Labelled application, Instant now) {
+        String name = nameFor(entry, application.config());
+        Known known = applications.computeIfAbsent(name, unknown -> new Known(application, now));
+        if (known.owner == null || entry.labels.service().equals(known.owner)) {
+            known.owner = entry.labels.service();
+            known.joins = entry.labels.joins();
+        }
+        known.candidates.add(new Candidate(entry, application));
+    }
+
+    /** Decides which candidates take part, and makes endpoints of those that are ready. */
+    private static void admit(String name, Known known, Instant now, List<String> problems) {
+        if (known.candidates.isEmpty()) {
+            return;
+        }
+        if (newestOf(known.owner, known).isEmpty() && !now.isBefore(known.ownerSeen.plus(REPLACEMENT))) {
+            known.candidates.stream()
+                    .filter(known::mayBeReplacedBy)
+                    .findFirst()
+                    .ifPresent(heir -> known.owner = heir.service());
+        }
+        newestOf(known.owner, known).ifPresent(newest -> {
+            known.latest = newest.application();
+            known.ownerCreated = newest.entry().container.created();
+            known.ownerReady = newest.way().isPresent() ? now : known.ownerReady;
+        });
+        String serving = servingService(known);
+        Labelled inForce = newestOf(serving, known).map(Candidate::application).orElse(known.latest);
+        for (Candidate candidate : known.candidates) {
+            Labelled application = candidate.application();
+            boolean sameFilters = application.settings().hasFiltersOf(inForce.settings());
+            if (candidate.service().equals(serving)
+                    || (sameFilters && application.config().hasRoutesOf(inForce.config()))) {
+                known.entries.add(candidate.entry());
+                // The newest first, because its settings count.
+                candidate.way().ifPresent(way -> known.endpoints.add(0, endpoint(name, candidate, way)));
+            } else if (candidate.entry().isUp()) {
+                problems.add("container "
+                        + QuotedText.printable(candidate.entry().container.name())
+                        + " is not served: the application " + name + " belongs to "
+                        + QuotedText.printable(String.valueOf(serving))
+                        + ", which has other " + (sameFilters ? "domains or paths" : "filters")
+                        + "; give both the same labels, give this one another scrimp.name, or remove the other one"
+                        + (known.mayBeReplacedBy(candidate) ? "" : " and then create this one again"));
+            }
+        }
+    }
+
+    /** The owner, unless it is neither ready nor asleep, and another service can stand in for it on all its routes. */
+    private static @Nullable String servingService(Known known) {
+        ApplicationConfig wanted = known.latest.config();
+        List<String> ready = known.candidates.stream()
+                .filter(candidate -> candidate.way().isPresent())
+                .filter(candidate -> candidate.service().equals(known.owner)
+                        || (covers(candidate.application().config(), wanted) && known.mayBeReplacedBy(candidate)))
+                .map(Candidate::service)
+                .toList();
+        return ready.isEmpty() || ready.contains(known.owner) || wanted.sleep().isPresent()
+                ? known.owner
+                : ready.get(0);
+    }
+
+    private static boolean covers(ApplicationConfig one, ApplicationConfig other) {
+        return one.listenPort().equals(other.listenPort())
+                && one.domains().containsAll(other.domains())
+                && one.paths().containsAll(other.paths());
+    }
+
+    /** The newest candidate of a service that is ready, or else its newest one. */
+    private static Optional<Candidate> newestOf(@Nullable String service, Known known) {
+        return known.candidates.stream()
+                .filter(candidate -> candidate.service().equals(service))
+                .reduce((older, newer) -> older.way().isPresent() && newer.way().isEmpty() ? older : newer);
+    }
+
+    private static ApplicationConfig endpoint(String name, Candidate candidate, Way way) {
+        String host = way.plain() ? null : way.address().getAddress().getHostAddress();
+        NamedEndpoint endpoint = endpoint(candidate.entry().container.name()).at(host, way.network());
+        return candidate
+                .application()
+                .config()
+                .named(name)
+                .at(way.address().getPort(), Optional.empty(), Optional.of(endpoint));
+    }
+
+    /** {@code docker run} gives the next container of an application another name, so there the routes decide. */
+    private String nameFor(Entry entry, ApplicationConfig config) {
+        return applications.entrySet().stream()
+                .filter(other -> entry.labels.joins()
+                        && other.getValue().joins
+                        && other.getValue().latest.config().hasRoutesOf(config))
+                .map(Map.Entry::getKey)
+                .findFirst()
+                .orElse(config.name());
+    }
+
+    /**
+     * A container with a wrong label has not been removed, so its application stays as it was.
+     *
+     * @return its routes with the name of that application, for the load balancers to keep closed
+     */
+    private ApplicationConfig close(Entry entry, ApplicationConfig routes) {
+        String name = nameFor(entry, routes);
+        Known known = applications.get(name);
+        if (known != null) {
+            known.entries.add(entry);
+        }
+        return routes.named(name);
+    }
+
+    /** An application without endpoints leaves a route to another one that serves it. Its other routes stay closed. Empty if none is left. */
+    private Optional<ApplicationConfig> unclaimed(ApplicationConfig idle) {
+        ApplicationConfig left = idle;
+        for (ApplicationConfig other : applications.values().stream()
+                .flatMap(known -> known.endpoints.stream().limit(1))
+                .toList()) {
+            if (!other.listenPort().equals(left.listenPort())
+                    || other.protocol().usesTcp() != left.protocol().usesTcp()
+                    || other.domains().isEmpty() != left.domains().isEmpty()) {
+                continue;
+            }
+            List<String> domains = without(left.domains(), other.domains());
+            List<String> paths = without(left.paths(), other.paths());
+            if (domains.isEmpty() && paths.isEmpty()) {
+                return Optional.empty();
+            } else if (domains.isEmpty()) {
+                left = left.withRoutes(left.domains(), paths);
+            } else if (paths.isEmpty()) {
+                left = left.withRoutes(domains, left.paths());
+            }
+        }
+        return Optional.of(left);
+    }
+
+    private static List<String> without(List<String> all, List<String> taken) {
+        return all.stream().filter(one -> !taken.contains(one)).toList();
+    }
+
+    private static ApplicationConfig withoutEndpoint(String name, Known known, Instant now) {
+        boolean replaced = now.isBefore(known.lastReady.plus(REPLACEMENT));
+        return (replaced ? known.latest.replaced() : known.latest.config())
+                .named(name)
+                .at(Application.NO_PORT, Optional.empty(), Optional.of(endpoint(name)));
+    }
+
+    private static NamedEndpoint endpoint(String name) {
+        return NamedEndpoint.of(ContainerLabels.fitting(name, NamedEndpoint.MAX_NAME_CHARS), null);
+    }
+
+    private static Optional<String> trouble(Entry entry, ApplicationConfig application, Instant now) {
+        int port = application.applicationPort();
+        boolean tcp = application.protocol().usesTcp();
+        State state = entry.container.state();
+        boolean late = !now.isBefore(entry.since.plus(SLOW));
+        List<Way> tried = entry.isUp() && !entry.ways.containsKey(port) ? entry.tried.get(port) : null;
+        if (state == State.UNHEALTHY || (state == State.STARTING && late)) {
+            return Optional.of("its health check " + (state == State.UNHEALTHY ? "fails" : "has not passed yet")
+                    + "; see its log");
+        }
+        if (tried != null && tried.isEmpty()) {
+            return Optional.of("this backend has no route to it; publish its port (-p 127.0.0.1::" + port
+                    + (tcp ? "" : "/udp") + "), or run the backend in a container in the same network");
+        }
+        return tried == null || now.isBefore(entry.since.plus(SILENT))
+                ? Optional.empty()
+                : Optional.of((tcp ? "it accepts no connections at " : "nothing listens at ")
+                        + tried.stream()
+                                .map(way -> AddressText.of(way.address()))
+                                .collect(Collectors.joining(" or "))
+                        + "; unless it is still starting, let it listen on 0.0.0.0:" + port
+                        + ", or correct scrimp.port");
+    }
+}

@@ -1,0 +1,428 @@
+package io.scrimplb.app.agent.containers;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.DockerConfig;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.agent.containers.ContainerNetworks.Way;
+import io.scrimplb.app.agent.containers.ContainerTable.Port;
+import io.scrimplb.app.agent.containers.engine.Container;
+import io.scrimplb.app.agent.containers.engine.EngineClient;
+import io.scrimplb.app.agent.containers.engine.EngineClient.Answer;
+import io.scrimplb.app.agent.containers.engine.EngineSocket;
+import io.scrimplb.app.agent.containers.engine.Image;
+import io.scrimplb.app.core.process.SocketTable;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.seed.io.Backoff;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows the containers of an engine. An event only says which container to ask about, except that one that ends is withdrawn at once.
+ * While the engine cannot be asked, everything stays as it was. Thread-safe; the state belongs to the worker, which never waits for the
+ * engine.
+ */
+public final class ContainerWatcher implements AutoCloseable {
+    /** Between two comparisons with the list of Podman, which has no event for a container that is asked to stop. */
+    private static final Duration TICK = Duration.ofSeconds(1);
+
+    /** Docker is compared at every so many ticks, in case an event was lost. */
+    private static final int DOCKER_TICKS = 30;
+
+    /** A backend that announced nothing at first would withdraw the containers of its last run. */
+    private static final Duration FIRST_RESULT = Duration.ofSeconds(10);
+
+    private static final Backoff RECONNECT = Backoff.ofMillis(100, 2_000);
+
+    /** Between two attempts to reach a container that does not listen yet. Requests may wait for it. */
+    private static final Backoff SEARCH = Backoff.ofMillis(10, 80);
+
+    private static final int MAX_INSPECTIONS = 8;
+    private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,127}");
+    private static final Set<String> INTERRUPTIONS = Set.of("die", "died", "pause");
+    private static final Set<String> CHANGES = Set.of(
+            "create",
+            "start",
+            "kill",
+            "stop",
+            "restart",
+            "unpause",
+            "rename",
+            "health_status",
+            "destroy",
+            "remove",
+            "connect",
+            "disconnect");
+
+    private record Description(Container container, Image image) {}
+
+    private final DockerConfig config;
+    private final Map<String, String> environment;
+    private final boolean tunnels;
+    private final EngineClient engine = new EngineClient();
+    private final Worker worker = Worker.named("containers");
+    private final CountDownLatch settled = new CountDownLatch(1);
+    private volatile Map<String, List<String>> byApplication = Map.of();
+
+    // For the worker.
+    private final ContainerTable table;
+    private BiConsumer<List<ApplicationConfig>, List<String>> consumer = (applications, problems) -> {};
+    private CompletableFuture<?> subscription = CompletableFuture.completedFuture(null);
+    private final Set<String> toInspect = new LinkedHashSet<>();
+    private final Set<String> inspecting = new HashSet<>();
+
+    /** Those that have ended while the engine was asked about them. Its answer may be from before. */
+    private final Set<String> overtaken = new HashSet<>();
+
+    /** Those that the engine has failed to describe, and why. */
+    private final Map<String, String> undescribed = new TreeMap<>();
+
+    /** With the number of failed attempts. */
+    private final Map<Port, Integer> searches = new HashMap<>();
+
+    private List<?> published = List.of();
+    private String place = "";
+    private Optional<String> outage = Optional.empty();
+    private boolean listed;
+    private boolean listing;
+    private boolean podman;
+    private boolean isolated;
+    private int failures;
+    private int ticks;
+
+    /** @param tunnels whether the load balancers can reach this backend through tunnels */
+    public ContainerWatcher(DockerConfig config, Map<String, String> environment, boolean tunnels) {
+        this.config = config;
+        this.environment = environment;
+        this.tunnels = tunnels;
+        this.table = new ContainerTable(config.labels());
+    }
+
+    /**
+     * Begins to follow the engine. Waits some seconds at most until its containers are known.
+     *
+     * @param changed gets the applications and the problems, one call at a time
+     */
+    public void start(BiConsumer<List<ApplicationConfig>, List<String>> changed) {
+        worker.execute(() -> {
+            consumer = changed;
+            connect();
+        });
+        worker.every(TICK, this::tick);
+        try {
+            var unused = settled.await(FIRST_RESULT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** The ids of the containers of an application, whether they run or not. The oldest comes first. */
+    public List<String> containersOf(String application) {
+        return byApplication.getOrDefault(application, List.of());
+    }
+
+    /** Of the applications that share a container with this one, the first by name. Mostly it is the only one. */
+    public String firstApplicationWithContainersOf(String application) {
+        List<String> own = containersOf(application);
+        return byApplication.entrySet().stream()
+                .filter(other -> !Collections.disjoint(other.getValue(), own))
+                .map(Map.Entry::getKey)
+                .min(Comparator.naturalOrder())
+                .orElse(application);
+    }
+
+    /** Asks the engine about these containers now. */
+    public void refresh(List<String> ids) {
+        worker.execute(() -> {
+            toInspect.addAll(ids);
+            update();
+        });
+    }
+
+    /** Starts and stops containers. */
+    public EngineClient engine() {
+        return engine;
+    }
+
+    private void connect() {
+        try {
+            SocketAddress socket = EngineSocket.find(config.socket(), environment);
+            place = socket instanceof InetSocketAddress host
+                    ? host.getHostString() + ":" + host.getPort()
+                    : socket.toString();
+            engine.use(socket);
+        } catch (IOException e) {
+            lost(String.valueOf(e.getMessage()));
+            return;
+        }
+        subscription = engine.follow(new EngineClient.Events() {
+            @Override
+            public void subscribed(boolean isPodman) {
+                worker.execute(() -> describeEngine(isPodman));
+            }
+
+            @Override
+            public void event(JsonNode event) {
+                worker.execute(() -> take(event));
+            }
+        });
+        var unused = subscription.whenCompleteAsync((end, failure) -> lost(outage(failure)), worker);
+    }
+
+    private String outage(@Nullable Throwable failure) {
+        String reason = failure == null ? "it has stopped" : reason(failure);
+        return "cannot follow the engine at " + QuotedText.printable(place) + " (" + reason
+                + "), so containers stay as they were; "
+                + (reason.toLowerCase(Locale.ROOT).contains("permission denied")
+                        ? "add the user " + System.getProperty("user.name")
+                                + " to the group of that socket (in a container: --group-add), and restart the backend"
+                        : "start it, or set backend-config.docker.socket");
+    }
+
+    private static String reason(Throwable failure) {
+        return QuotedText.printable(
+                IoErrorText.text(failure instanceof CompletionException ? failure.getCause() : failure));
+    }
+
+    private void lost(String problem) {
+        listed = false;
+        outage = Optional.of(problem);
+        worker.after(RECONNECT.after(++failures), this::connect);
+        update();
+    }
+
+    /** A proxy in front of the socket may forbid this question. */
+    private void describeEngine(boolean isPodman) {
+        podman = isPodman;
+        var unused = engine.get("/info")
+                .whenCompleteAsync(
+                        (info, failure) -> {
+                            if (failure == null) {
+                                isolated =
+                                        info.path("SecurityOptions").toString().contains("rootless")
+                                                || info.path("OperatingSystem")
+                                                        .asText("")
+                                                        .contains("Docker Desktop");
+                            }
+                            list();
+                        },
+                        worker);
+    }
+
+    private void tick() {
+        if (listed && (podman || ++ticks % DOCKER_TICKS == 0)) {
+            list();
+        }
+        toInspect.addAll(undescribed.keySet());
+        toInspect.addAll(table.withUnknownImages());
+        update();
+    }
+
+    /** Asks about the containers that differ from the list of the engine, or about all after an outage. */
+    private void list() {
+        if (listing && listed) {
+            return;
+        }
+        listing = true;
+        CompletableFuture<?> during = subscription;
+        var unused = engine.get("/containers/json?all=1")
+                .whenCompleteAsync(
+                        (list, failure) -> {
+                            listing = false;
+                            if (failure != null || !list.isArray()) {
+                                during.completeExceptionally(
+                                        failure != null ? failure : new IOException("it has no list of containers"));
+                            } else if (!during.isDone()) {
+                                compare(list);
+                                update();
+                            }
+                        },
+                        worker);
+    }
+
+    private void compare(JsonNode list) {
+        Map<String, Boolean> running = new HashMap<>();
+        list.forEach(one -> running.put(
+                one.path("Id").asText(""), one.path("State").asText("").equals("running")));
+        for (Container known : table.containers()) {
+            Boolean runs = running.remove(known.id());
+            boolean same = runs != null && runs == (known.state() != Container.State.STOPPED);
+            if (!listed || !same || known.state() == Container.State.STARTING) {
+                toInspect.add(known.id());
+            }
+        }
+        running.keySet().stream().filter(ID.asMatchPredicate()).forEach(toInspect::add);
+        listed = true;
+        failures = 0;
+        outage = Optional.empty();
+    }
+
+    private void take(JsonNode event) {
+        JsonNode attributes = event.path("Actor").path("Attributes");
+        String action = event.path("Action").asText("").split(":", -1)[0];
+        String id = switch (event.path("Type").asText("")) {
+            case "container" -> event.path("Actor").path("ID").asText("");
+            case "network" -> attributes.path("container").asText("");
+            default -> "";
+        };
+        if (!ID.matcher(id).matches() || !(INTERRUPTIONS.contains(action) || CHANGES.contains(action))) {
+            return;
+        }
+        if (INTERRUPTIONS.contains(action)) {
+            table.interrupted(id);
+            if (inspecting.contains(id)) {
+                overtaken.add(id);
+            }
+        } else if (action.equals("kill") && (attributes.has("signal") || !podman)) {
+            table.signalled(id, Container.signal(attributes.path("signal").asText("")), Instant.now());
+        }
+        toInspect.add(id);
+        update();
+    }
+
+    private void update() {
+        inspect();
+        for (Port port : table.unreached()) {
+            if (searches.putIfAbsent(port, 0) == null) {
+                search(port);
+            }
+        }
+        boolean complete = listed && toInspect.isEmpty() && inspecting.isEmpty();
+        ContainerTable.Result result = table.result(Instant.now(), listed);
+        List<String> problems = new ArrayList<>(outage.stream().toList());
+        undescribed.forEach((id, why) -> problems.add(
+                "the engine does not describe the container " + id + " (" + why + "), so it stays as it was"));
+        problems.addAll(result.problems());
+        byApplication = result.containers();
+        List<?> next = List.of(result.applications(), problems);
+        if (!next.equals(published)) {
+            published = next;
+            consumer.accept(result.applications(), problems);
+        }
+        if (outage.isPresent() || (complete && !searches.containsValue(0))) {
+            settled.countDown();
+        }
+    }
+
+    /** One question at a time for each container, so that an old answer cannot follow a newer one. */
+    private void inspect() {
+        for (String id : listed ? List.copyOf(toInspect) : List.<String>of()) {
+            if (inspecting.size() < MAX_INSPECTIONS && inspecting.add(id)) {
+                toInspect.remove(id);
+                var unused = engine.get("/containers/" + id + "/json")
+                        .thenComposeAsync(this::describe, worker)
+                        .whenCompleteAsync((description, failure) -> inspected(id, description, failure), worker);
+            }
+        }
+    }
+
+    /** Empty if the container is gone. */
+    private CompletableFuture<Optional<Description>> describe(JsonNode json) {
+        if (json.isMissingNode()) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        Container container = Container.of(json, VirtualHostVariables.NAMES);
+        return imageOf(container).thenApply(image -> Optional.of(new Description(container, image)));
+    }
+
+    /** Asks the engine only if the answer can matter, and is not known yet. */
+    private CompletableFuture<Image> imageOf(Container container) {
+        if (config.trustsImages()
+                || container.image().isEmpty()
+                || ContainerLabels.read(container, config.labels()).isEmpty()) {
+            return CompletableFuture.completedFuture(Image.NONE);
+        }
+        return table.imageOf(container)
+                .map(CompletableFuture::completedFuture)
+                .orElseGet(() -> engine.get("/images/" + container.image() + "/json")
+                        .handle((json, failure) -> failure == null
+                                ? Image.of(json, VirtualHostVariables.NAMES)
+                                : Image.unknown(reason(failure))));
+    }
+
+    private void inspected(String id, Optional<Description> description, @Nullable Throwable failure) {
+        inspecting.remove(id);
+        undescribed.remove(id);
+        boolean current = !overtaken.remove(id);
+        if (failure != null) {
+            undescribed.put(id, reason(failure));
+        } else if (description.isEmpty()) {
+            table.remove(id);
+        } else if (current) {
+            table.put(description.get().container(), description.get().image(), Instant.now());
+        }
+        update();
+    }
+
+    private void search(Port port) {
+        if (!table.unreached().contains(port)) {
+            searches.remove(port);
+            update();
+            return;
+        }
+        List<Way> ways = new ContainerNetworks(ContainerNetworks.readInterfaces(), isolated, tunnels)
+                .to(port.container(), port.number(), port.udp(), table.containers());
+        var unused = (port.udp() ? firstNotClosed(ways) : firstOpen(ways, false))
+                .thenAcceptAsync(
+                        found -> {
+                            table.searched(port, ways, found);
+                            if (found.isPresent()) {
+                                searches.remove(port);
+                            } else {
+                                worker.after(SEARCH.after(searches.merge(port, 1, Integer::sum)), () -> search(port));
+                            }
+                            update();
+                        },
+                        worker);
+    }
+
+    /** An engine may publish a UDP port without a socket, so only a container in the network of this machine is looked up. */
+    private static CompletableFuture<Optional<Way>> firstNotClosed(List<Way> ways) {
+        return CompletableFuture.completedFuture(ways.stream()
+                .filter(way -> way.forwarded() || !SocketTable.isUdpPortClosed(way.address()))
+                .findFirst());
+    }
+
+    /** @param reachable whether the container itself has refused a connection. A published port would then only be the worse way */
+    private CompletableFuture<Optional<Way>> firstOpen(List<Way> ways, boolean reachable) {
+        if (ways.isEmpty() || (reachable && ways.get(0).forwarded())) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        Way way = ways.get(0);
+        return engine.probe(way.address(), way.forwarded())
+                .thenCompose(answer -> answer == Answer.OPEN
+                        ? CompletableFuture.completedFuture(Optional.of(way))
+                        : firstOpen(
+                                ways.subList(1, ways.size()),
+                                reachable || (answer == Answer.REFUSED && !way.forwarded())));
+    }
+
+    @Override
+    public void close() {
+        worker.close();
+        engine.close();
+    }
+}

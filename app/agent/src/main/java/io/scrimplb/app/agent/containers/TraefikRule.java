@@ -1,0 +1,119 @@
+package io.scrimplb.app.agent.containers;
+
+import java.util.LinkedHashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * A rule of a Traefik router that means every path on every domain.
+ *
+ * @param paths {@code /} if the rule names none
+ */
+record TraefikRule(Set<String> domains, Set<String> paths) {
+    /** Limits the work and the recursion. */
+    private static final int MAX_CHARS = 4_096;
+
+    private static final int MAX_DEPTH = 8;
+    private static final int MAX_TERMS = 1_000;
+
+    private static final Pattern MATCHER = Pattern.compile("(Host|PathPrefix)\\(([^()]*)\\)");
+    private static final Pattern ARGUMENT = Pattern.compile("([`\"])([^`\"{}*\\\\]+)\\1");
+
+    /** One alternative. A part that it does not name is empty. */
+    private record Term(String domain, String path) {}
+
+    /** Empty if it has anything but {@code Host} and {@code PathPrefix}, or if routes cannot say the same. */
+    static Optional<TraefikRule> parse(String rule) {
+        Parser parser = new Parser(rule.replaceAll("\\s", ""));
+        Set<Term> terms = rule.length() > MAX_CHARS ? Set.of() : parser.any(0);
+        Set<String> domains = terms.stream().map(Term::domain).collect(Collectors.toCollection(LinkedHashSet::new));
+        Set<String> paths = terms.stream()
+                .map(term -> term.path().isEmpty() ? "/" : term.path())
+                .collect(Collectors.toCollection(TreeSet::new));
+        boolean product = !terms.isEmpty() && terms.size() == domains.size() * paths.size();
+        boolean anyDomain = domains.remove("");
+        return product && parser.isDone() && (!anyDomain || domains.isEmpty())
+                ? Optional.of(new TraefikRule(domains, paths))
+                : Optional.empty();
+    }
+
+    /** Each method returns the alternatives of what it has read. */
+    private static final class Parser {
+        private final String text;
+        private int at;
+        private boolean failed;
+
+        Parser(String text) {
+            this.text = text;
+        }
+
+        boolean isDone() {
+            return !failed && at == text.length();
+        }
+
+        Set<Term> any(int depth) {
+            Set<Term> terms = all(depth);
+            while (skip("||")) {
+                terms.addAll(all(depth));
+            }
+            return terms;
+        }
+
+        private Set<Term> all(int depth) {
+            Set<Term> terms = one(depth);
+            while (skip("&&")) {
+                Set<Term> right = one(depth);
+                failed |= terms.size() * right.size() > MAX_TERMS;
+                Set<Term> both = new LinkedHashSet<>();
+                for (Term left : failed ? Set.<Term>of() : terms) {
+                    right.forEach(other ->
+                            both.add(new Term(only(left.domain(), other.domain()), only(left.path(), other.path()))));
+                }
+                terms = both;
+            }
+            return terms;
+        }
+
+        private String only(String left, String right) {
+            failed |= !left.isEmpty() && !right.isEmpty();
+            return left + right;
+        }
+
+        private Set<Term> one(int depth) {
+            if (depth < MAX_DEPTH && skip("(")) {
+                Set<Term> inner = any(depth + 1);
+                boolean closed = skip(")");
+                failed |= !closed;
+                return inner;
+            }
+            Set<Term> terms = new LinkedHashSet<>();
+            Matcher matcher = MATCHER.matcher(text).region(at, text.length());
+            if (!matcher.lookingAt()) {
+                failed = true;
+                return terms;
+            }
+            at = matcher.end();
+            for (String written : matcher.group(2).split(",", -1)) {
+                Matcher argument = ARGUMENT.matcher(written);
+                if (!argument.matches()) {
+                    failed = true;
+                } else if (matcher.group(1).equals("Host")) {
+                    terms.add(new Term(argument.group(2), ""));
+                } else {
+                    terms.add(new Term("", argument.group(2)));
+                }
+            }
+            return terms;
+        }
+
+        private boolean skip(String token) {
+            boolean found = !failed && text.startsWith(token, at);
+            at += found ? token.length() : 0;
+            return found;
+        }
+    }
+}

@@ -1,0 +1,228 @@
+package io.scrimplb.app.agent.containers.engine;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.seed.io.IpLiteral;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * What the engine says of a container.
+ *
+ * @param image the id of its image; empty if it has none
+ * @param run differs for each start
+ * @param variables of its environment, only those that were asked for
+ * @param stopSignal as a number
+ * @param exposed its TCP ports
+ * @param exposedUdp its UDP ports
+ */
+public record Container(
+        String id,
+        String name,
+        String image,
+        Instant created,
+        State state,
+        String run,
+        Map<String, String> labels,
+        Map<String, String> variables,
+        int stopSignal,
+        Set<Integer> exposed,
+        Set<Integer> exposedUdp,
+        Networking networking) {
+
+    /** How it is doing. */
+    public enum State {
+        /** It runs, and is healthy or has no health check. */
+        RUNNING,
+        /** Its health check has not passed yet. */
+        STARTING,
+        UNHEALTHY,
+        /** Also while it stops or is paused, and before its first start. */
+        STOPPED
+    }
+
+    /**
+     * How it is connected.
+     *
+     * @param mode such as {@code bridge}, {@code host} or {@code container:ID}
+     * @param networks ordered by their names, IPv4 first
+     * @param published the addresses of the engine's host, by the TCP port of the container
+     * @param publishedUdp the same by its UDP port
+     */
+    public record Networking(
+            String mode,
+            List<Network> networks,
+            Map<Integer, List<InetSocketAddress>> published,
+            Map<Integer, List<InetSocketAddress>> publishedUdp) {}
+
+    /** Its address in one network. */
+    public record Network(InetAddress address, Optional<InetAddress> gateway) {}
+
+    private static final Pattern TCP_PORT = Pattern.compile("([0-9]{1,5})(?:/tcp)?");
+    private static final Pattern UDP_PORT = Pattern.compile("([0-9]{1,5})/udp");
+    private static final int MAX_PORT = 65_535;
+
+    /** As Linux numbers them. */
+    private static final Map<String, Integer> SIGNALS = Map.of(
+            "HUP", 1, "INT", 2, "QUIT", 3, "KILL", 9, "USR1", 10, "USR2", 12, "TERM", 15, "WINCH", 28, "PWR", 30,
+            "RTMIN+3", 37);
+
+    /**
+     * Reads the answer of {@code /containers/ID/json}. What is missing or malformed counts as absent.
+     *
+     * @param wanted names of the variables to keep. Others may be secrets
+     */
+    public static Container of(JsonNode json, Set<String> wanted) {
+        JsonNode config = json.path("Config");
+        Networking networking = networking(json);
+        return new Container(
+                json.path("Id").asText(""),
+                json.path("Name").asText("").replaceFirst("^/", ""),
+                json.path("Image").asText(""),
+                instant(json.path("Created").asText("")),
+                state(json.path("State")),
+                json.path("State").path("StartedAt").asText(""),
+                labels(json),
+                variables(json, wanted),
+                signal(config.path("StopSignal").asText("")),
+                exposed(config, networking.published().keySet(), TCP_PORT),
+                exposed(config, networking.publishedUdp().keySet(), UDP_PORT),
+                networking);
+    }
+
+    /** Of a container or an image. */
+    static Map<String, String> labels(JsonNode json) {
+        Map<String, String> labels = new TreeMap<>();
+        json.at("/Config/Labels")
+                .properties()
+                .forEach(label -> labels.put(label.getKey(), label.getValue().asText("")));
+        return labels;
+    }
+
+    /** Of a container or an image. */
+    static Map<String, String> variables(JsonNode json, Set<String> wanted) {
+        Map<String, String> variables = new TreeMap<>();
+        for (JsonNode variable : json.at("/Config/Env")) {
+            String[] parts = variable.asText("").split("=", 2);
+            if (parts.length == 2 && wanted.contains(parts[0]) && !parts[1].isBlank()) {
+                variables.put(parts[0], parts[1].strip());
+            }
+        }
+        return variables;
+    }
+
+    /** The same container with other labels and variables. */
+    public Container with(Map<String, String> otherLabels, Map<String, String> otherVariables) {
+        return new Container(
+                id,
+                name,
+                image,
+                created,
+                state,
+                run,
+                otherLabels,
+                otherVariables,
+                stopSignal,
+                exposed,
+                exposedUdp,
+                networking);
+    }
+
+    private static Set<Integer> exposed(JsonNode config, Set<Integer> published, Pattern kind) {
+        Set<Integer> exposed = new TreeSet<>(published);
+        config.path("ExposedPorts")
+                .properties()
+                .forEach(port -> port(port.getKey(), kind).ifPresent(exposed::add));
+        return exposed;
+    }
+
+    /** The number of a signal that is written as a number or a name. That of TERM if it is unknown. */
+    public static int signal(String text) {
+        return text.matches("[0-9]{1,2}")
+                ? Integer.parseInt(text)
+                : SIGNALS.getOrDefault(text.replaceFirst("^SIG", ""), 15);
+    }
+
+    /** Whether a signal asks it to end. Others make programs reload their configuration. */
+    public boolean endsBy(int signal) {
+        return signal == stopSignal
+                || Stream.of("INT", "QUIT", "KILL", "TERM").anyMatch(name -> signal(name) == signal);
+    }
+
+    private static State state(JsonNode state) {
+        if (!state.path("Status").asText("").equals("running")) {
+            return State.STOPPED;
+        }
+        return switch (state.path("Health").path("Status").asText("")) {
+            case "starting" -> State.STARTING;
+            case "unhealthy" -> State.UNHEALTHY;
+            default -> State.RUNNING;
+        };
+    }
+
+    private static Networking networking(JsonNode json) {
+        JsonNode settings = json.path("NetworkSettings");
+        Map<String, JsonNode> byName = new TreeMap<>();
+        settings.path("Networks").properties().forEach(network -> byName.put(network.getKey(), network.getValue()));
+        List<Network> networks = new ArrayList<>();
+        for (List<String> keys :
+                List.of(List.of("IPAddress", "Gateway"), List.of("GlobalIPv6Address", "IPv6Gateway"))) {
+            for (JsonNode network : byName.values()) {
+                address(network, keys.get(0))
+                        .ifPresent(own -> networks.add(new Network(own, address(network, keys.get(1)))));
+            }
+        }
+        return new Networking(
+                json.path("HostConfig").path("NetworkMode").asText(""),
+                networks,
+                published(settings, TCP_PORT),
+                published(settings, UDP_PORT));
+    }
+
+    private static Map<Integer, List<InetSocketAddress>> published(JsonNode settings, Pattern kind) {
+        Map<Integer, List<InetSocketAddress>> published = new TreeMap<>();
+        for (Map.Entry<String, JsonNode> entry : settings.path("Ports").properties()) {
+            for (JsonNode binding : entry.getValue()) {
+                InetAddress host = address(binding, "HostIp")
+                        .or(() -> IpLiteral.parse("0.0.0.0"))
+                        .orElseThrow();
+                port(entry.getKey(), kind)
+                        .ifPresent(inner -> port(binding.path("HostPort").asText(""), TCP_PORT)
+                                .ifPresent(outer -> published
+                                        .computeIfAbsent(inner, port -> new ArrayList<>())
+                                        .add(new InetSocketAddress(host, outer))));
+            }
+        }
+        return published;
+    }
+
+    private static Optional<InetAddress> address(JsonNode object, String key) {
+        return IpLiteral.parse(object.path(key).asText(""));
+    }
+
+    private static Optional<Integer> port(String text, Pattern kind) {
+        Matcher port = kind.matcher(text);
+        return port.matches()
+                ? Optional.of(Integer.parseInt(port.group(1))).filter(number -> number >= 1 && number <= MAX_PORT)
+                : Optional.empty();
+    }
+
+    private static Instant instant(String text) {
+        try {
+            return Instant.parse(text);
+        } catch (DateTimeParseException e) {
+            return Instant.EPOCH;
+        }
+    }
+}

@@ -1,0 +1,282 @@
+package io.scrimplb.app.agent.containers.engine;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.nio.NioDomainSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.FullHttpRequest;
+import io.netty.handler.codec.http.HttpClientCodec;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.proxy.transport.ConnectFailures;
+import io.scrimplb.proxy.transport.EventLoops;
+import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.HttpURLConnection;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.SocketTimeoutException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks Docker or Podman by its API. Each request has a connection of its own, so one that hangs holds up no other. No method blocks, except
+ * for the lookup of a host in {@link #use}. Results complete on the thread of this client. Thread-safe.
+ */
+public final class EngineClient implements AutoCloseable {
+    /** The list of a thousand containers has about 2 MB. */
+    static final int MAX_ANSWER_BYTES = 4 << 20;
+
+    /** An engine on a busy machine is slow, but one that takes longer hangs. */
+    private static final Duration ANSWER = Duration.ofSeconds(30);
+
+    /** The engine waits for a container to end, for as long as the container asks. */
+    private static final Duration CHANGE = Duration.ofMinutes(5);
+
+    private static final int CONNECT_MILLIS = 1_000;
+
+    /** A program that forwards a published port accepts every connection, and closes it within this time if the container refuses. */
+    private static final long FORWARDER_MILLIS = 150;
+
+    /** How a port has answered. */
+    public enum Answer {
+        OPEN,
+        REFUSED,
+        UNREACHABLE
+    }
+
+    /** Gets the events of the engine, on the thread of the client. */
+    public interface Events {
+        /** The engine will report everything from now on. */
+        void subscribed(boolean podman);
+
+        void event(JsonNode event);
+    }
+
+    private final JsonTrees json = new JsonTrees();
+    private final EventLoops loops = EventLoops.single(SocketApi.NIO);
+    private final EventLoop loop = loops.loops().get(0).executor();
+    private volatile @Nullable SocketAddress socket;
+
+    /** Sets where the engine is. */
+    public void use(SocketAddress address) {
+        socket = address instanceof InetSocketAddress host
+                ? new InetSocketAddress(host.getHostString(), host.getPort())
+                : address;
+    }
+
+    /** The result is a missing node if the engine has no such thing. */
+    public CompletableFuture<JsonNode> get(String path) {
+        return send(HttpMethod.GET, path, new Exchange(null), ANSWER);
+    }
+
+    /** Starts a container. Succeeds if it runs already. */
+    public CompletableFuture<?> start(String id) {
+        return send(HttpMethod.POST, "/containers/" + id + "/start", new Exchange(null), CHANGE);
+    }
+
+    /** Stops a container, and completes when it has ended. Succeeds if it does not run. */
+    public CompletableFuture<?> stop(String id) {
+        return send(HttpMethod.POST, "/containers/" + id + "/stop", new Exchange(null), CHANGE);
+    }
+
+    /** Follows the events until the result completes. Cancelling the result ends that. */
+    public CompletableFuture<?> follow(Events events) {
+        return send(HttpMethod.GET, "/events", new Exchange(events), ANSWER);
+    }
+
+    private CompletableFuture<JsonNode> send(HttpMethod method, String path, Exchange exchange, Duration limit) {
+        SocketAddress to = socket;
+        if (to == null || loop.isShuttingDown()) {
+            return CompletableFuture.failedFuture(new IOException("the engine is not connected"));
+        }
+        FullHttpRequest request = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, method, path, Unpooled.EMPTY_BUFFER);
+        request.headers().set(HttpHeaderNames.HOST, "localhost").set(HttpHeaderNames.CONTENT_LENGTH, 0);
+        exchange.mayBeMissing = method.equals(HttpMethod.GET) && exchange.events == null;
+        ChannelFuture connecting = new Bootstrap()
+                .group(loop)
+                .channel(to instanceof UnixDomainSocketAddress ? NioDomainSocketChannel.class : NioSocketChannel.class)
+                .handler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        channel.pipeline().addLast(new HttpClientCodec(), exchange);
+                    }
+                })
+                .connect(to);
+        Channel channel = connecting.channel();
+        var unused = connecting.addListener(done -> {
+            if (done.isSuccess()) {
+                var unusedWrite = channel.writeAndFlush(request);
+            } else {
+                exchange.result.completeExceptionally(done.cause());
+            }
+        });
+        var deadline = loop.schedule(exchange::timedOut, limit.toMillis(), TimeUnit.MILLISECONDS);
+        var unusedEnd = exchange.result.whenComplete((answer, failure) -> {
+            deadline.cancel(false);
+            var unusedClose = channel.close();
+        });
+        return exchange.result;
+    }
+
+    /**
+     * Tries whether a port of a container accepts connections. Sends nothing.
+     *
+     * @param forwarded whether it is a published port
+     */
+    public CompletableFuture<Answer> probe(InetSocketAddress address, boolean forwarded) {
+        CompletableFuture<Answer> answer = new CompletableFuture<>();
+        ChannelFuture connecting = new Bootstrap()
+                .group(loop)
+                .channel(NioSocketChannel.class)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
+                .handler(new SimpleChannelInboundHandler<ByteBuf>() {
+                    @Override
+                    public void channelActive(ChannelHandlerContext ctx) {
+                        if (forwarded) {
+                            var unused = loop.schedule(
+                                    () -> answer.complete(Answer.OPEN), FORWARDER_MILLIS, TimeUnit.MILLISECONDS);
+                        } else {
+                            answer.complete(Answer.OPEN);
+                        }
+                    }
+
+                    @Override
+                    protected void channelRead0(ChannelHandlerContext ctx, ByteBuf greeting) {
+                        answer.complete(Answer.OPEN);
+                    }
+
+                    @Override
+                    public void channelInactive(ChannelHandlerContext ctx) {
+                        answer.complete(Answer.REFUSED);
+                    }
+
+                    @Override
+                    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+                        answer.complete(Answer.REFUSED);
+                    }
+                })
+                .connect(address);
+        var unused = connecting.addListener(done -> {
+            if (!done.isSuccess()) {
+                boolean refused = done.cause() instanceof ConnectException && !ConnectFailures.isSilent(done.cause());
+                answer.complete(refused ? Answer.REFUSED : Answer.UNREACHABLE);
+            }
+        });
+        return answer.whenComplete((result, failure) -> {
+            var unusedClose = connecting.channel().close();
+        });
+    }
+
+    @Override
+    public void close() {
+        loops.close();
+    }
+
+    /** Reads one response: a document, or events, of which each is one line. */
+    private final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
+        private final CompletableFuture<JsonNode> result = new CompletableFuture<>();
+        private final @Nullable Events events;
+        private final ByteArrayOutputStream body = new ByteArrayOutputStream();
+        private boolean mayBeMissing;
+        private int status;
+
+        Exchange(@Nullable Events events) {
+            this.events = events;
+        }
+
+        @Override
+        protected void channelRead0(ChannelHandlerContext ctx, HttpObject message) throws IOException {
+            if (result.isDone()) {
+                return;
+            }
+            if (message.decoderResult().isFailure()) {
+                throw new IOException("its answer is not HTTP, or is cut off");
+            }
+            if (message instanceof HttpResponse response) {
+                status = response.status().code();
+                if (events != null && isStreaming()) {
+                    events.subscribed(response.headers().contains("Libpod-Api-Version"));
+                }
+            }
+            if (message instanceof HttpContent content) {
+                take(content.content());
+            }
+            if (message instanceof LastHttpContent) {
+                result.complete(answer());
+            }
+        }
+
+        private boolean isStreaming() {
+            return events != null && status == HttpURLConnection.HTTP_OK;
+        }
+
+        private void take(ByteBuf bytes) throws IOException {
+            while (bytes.isReadable()) {
+                int line = isStreaming() ? bytes.bytesBefore((byte) '\n') + 1 : 0;
+                bytes.readBytes(body, line > 0 ? line : bytes.readableBytes());
+                if (body.size() > MAX_ANSWER_BYTES) {
+                    throw new IOException("its answer has more than " + (MAX_ANSWER_BYTES >> 20) + " MiB");
+                }
+                if (events != null && line > 0) {
+                    events.event(json.readTree(body.toByteArray()));
+                    body.reset();
+                }
+            }
+        }
+
+        private JsonNode answer() throws IOException {
+            if (status == HttpURLConnection.HTTP_NOT_FOUND && mayBeMissing) {
+                return json.readTree("");
+            }
+            if (status >= HttpURLConnection.HTTP_BAD_REQUEST) {
+                throw new IOException("it answers " + status + " " + QuotedText.printable(excerpt()));
+            }
+            return json.readTree(body.toByteArray());
+        }
+
+        private String excerpt() {
+            String text = body.toString(StandardCharsets.UTF_8).strip();
+            return text.substring(0, Math.min(text.length(), 200));
+        }
+
+        void timedOut() {
+            if (!isStreaming()) {
+                result.completeExceptionally(new SocketTimeoutException("no answer in time"));
+            }
+        }
+
+        @Override
+        public void channelInactive(ChannelHandlerContext ctx) {
+            result.completeExceptionally(new IOException("it has closed the connection"));
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+            result.completeExceptionally(cause);
+        }
+    }
+}

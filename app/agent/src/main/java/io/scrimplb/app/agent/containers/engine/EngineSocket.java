@@ -1,0 +1,68 @@
+package io.scrimplb.app.agent.containers.engine;
+
+import io.scrimplb.app.core.config.DockerConfig;
+import io.scrimplb.app.model.schema.BadValueException;
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Finds the socket of Docker or Podman. */
+public final class EngineSocket {
+    private EngineSocket() {}
+
+    /**
+     * The configured socket, else that of the environment, else the first usual one that this user may use. Ask again after a failure,
+     * because an engine may start later.
+     *
+     * @throws IOException with a line for people, if there is none
+     */
+    public static SocketAddress find(Optional<SocketAddress> configured, Map<String, String> environment)
+            throws IOException {
+        if (configured.isPresent()) {
+            return configured.get();
+        }
+        for (String variable : List.of("DOCKER_HOST", "CONTAINER_HOST")) {
+            String value = environment.getOrDefault(variable, "");
+            try {
+                if (!value.isEmpty()) {
+                    return DockerConfig.parseSocket(value);
+                }
+            } catch (BadValueException bad) {
+                throw new IOException(
+                        variable + " " + bad.reason() + "; correct it, or set backend-config.docker.socket", bad);
+            }
+        }
+        List<Path> usual = usual(environment);
+        return usual.stream()
+                .filter(Files::isWritable)
+                .findFirst()
+                .or(() -> usual.stream().filter(Files::exists).findFirst())
+                .map(UnixDomainSocketAddress::of)
+                .orElseThrow(
+                        () -> new IOException(
+                                "found no socket of Docker or Podman that this user can see, such as " + usual.get(0)
+                                        + "; start the engine (for Podman: systemctl enable --now podman.socket), mount its socket, or set DOCKER_HOST"));
+    }
+
+    /** Of root, then of this user, then of Docker Desktop. */
+    private static List<Path> usual(Map<String, String> environment) {
+        List<Path> paths =
+                new ArrayList<>(List.of(Path.of("/var/run/docker.sock"), Path.of("/run/podman/podman.sock")));
+        String runtime = environment.get("XDG_RUNTIME_DIR");
+        if (runtime != null) {
+            paths.addAll(List.of(Path.of(runtime, "docker.sock"), Path.of(runtime, "podman/podman.sock")));
+        }
+        String home = environment.get("HOME");
+        if (home != null) {
+            paths.addAll(
+                    List.of(Path.of(home, ".docker/run/docker.sock"), Path.of(home, ".docker/desktop/docker.sock")));
+        }
+        return paths;
+    }
+}

@@ -1,0 +1,96 @@
+package io.scrimplb.app.agent.deploy;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.seed.io.JsonTrees;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * Where an application serves after its deploys. It counts only while the definition has the targets that it had at the time.
+ *
+ * @param definedTargets as {@link Release#targets} of the definition
+ * @param definedVersion of the definition; empty for none
+ * @param previous what served before the current release, for a roll-back
+ */
+record DeployRecord(
+        String definedTargets,
+        String definedVersion,
+        Release current,
+        Optional<Release> previous,
+        Optional<Canary> canary) {
+    /** A release that gets a share of the clients. */
+    record Canary(Release release, int percent) {}
+
+    /** For an application that was never deployed. */
+    static DeployRecord of(List<ApplicationConfig> defined) {
+        Release release = Release.of(defined);
+        return new DeployRecord(
+                Release.targets(defined), release.version(), release, Optional.empty(), Optional.empty());
+    }
+
+    /** What is left of it with this definition. An edit of the targets ends it, and an edit of the version renames the current release. */
+    Optional<DeployRecord> following(List<ApplicationConfig> defined) {
+        if (!Release.targets(defined).equals(definedTargets)) {
+            return Optional.empty();
+        }
+        String version = Release.of(defined).version();
+        return Optional.of(
+                version.equals(definedVersion)
+                        ? this
+                        : new DeployRecord(definedTargets, version, current.withVersion(version), previous, canary));
+    }
+
+    DeployRecord withCanary(Release release, int percent) {
+        return new DeployRecord(
+                definedTargets, definedVersion, current, previous, Optional.of(new Canary(release, percent)));
+    }
+
+    /** @param back whether it is a roll-back, which cannot be rolled back itself */
+    DeployRecord withOnly(Release release, boolean back) {
+        Optional<Release> before = release.target().equals(current.target())
+                ? previous
+                : Optional.of(current).filter(unused -> !back);
+        return new DeployRecord(definedTargets, definedVersion, release, before, Optional.empty());
+    }
+
+    /** The endpoints to announce. */
+    List<ApplicationConfig> endpoints(List<ApplicationConfig> defined) {
+        List<ApplicationConfig> all = new ArrayList<>(current.endpoints(defined));
+        canary.ifPresent(trial -> trial.release()
+                .endpoints(defined)
+                .forEach(
+                        one -> all.add(one.as(one.version(), one.weight(), asCanary(one.options(), trial.percent())))));
+        return all;
+    }
+
+    /** It has to serve beside the current version, whether the two look compatible or not. */
+    private static ApplicationOptions asCanary(ApplicationOptions options, int percent) {
+        JsonTrees json = new JsonTrees();
+        try {
+            ObjectNode settings = (ObjectNode) json.readTree(Objects.requireNonNullElse(options.settings(), "{}"));
+            ObjectNode rollout =
+                    settings.get("rollout") instanceof ObjectNode own ? own : settings.putObject("rollout");
+            rollout.put("canary", percent + "%").put("gate", false).remove("automatic");
+            return new ApplicationOptions(
+                    options.backendTls(),
+                    options.proxyProtocol(),
+                    options.hsts(),
+                    ascii(json.text(settings)),
+                    options.compatibleWith());
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException("the settings were written by this process", e);
+        }
+    }
+
+    /** Announced settings have no other characters. */
+    private static String ascii(String json) {
+        StringBuilder text = new StringBuilder(json.length());
+        json.chars().forEach(c -> text.append(c < 0x7f ? String.valueOf((char) c) : String.format("\\u%04x", c)));
+        return text.toString();
+    }
+}

@@ -1,0 +1,140 @@
+package io.scrimplb.app.agent.deploy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationTarget;
+import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The {@link DeployRecord} of each application, and the file that keeps them. Not thread-safe. */
+final class DeployRecords {
+    private static final Logger log = LoggerFactory.getLogger(DeployRecords.class);
+
+    private final Optional<SavedState> file;
+    private final Map<String, DeployRecord> records = new TreeMap<>();
+
+    /** The applications that had a definition at the last look. */
+    private Set<String> present = Set.of();
+
+    /** @param file empty if this process keeps nothing */
+    DeployRecords(Optional<SavedState> file) {
+        this.file = file;
+    }
+
+    /** Reads what an earlier run has saved. Blocks. */
+    void read() {
+        file.flatMap(saved -> saved.read(DeployRecords::parse)).ifPresent(records::putAll);
+    }
+
+    Map<String, DeployRecord> all() {
+        return Map.copyOf(records);
+    }
+
+    DeployRecord of(List<ApplicationConfig> defined) {
+        return Optional.ofNullable(records.get(defined.get(0).name()))
+                .flatMap(record -> record.following(defined))
+                .orElseGet(() -> DeployRecord.of(defined));
+    }
+
+    /** @return why it is not on disk; empty if it is */
+    CompletableFuture<Optional<String>> put(String application, DeployRecord record) {
+        records.put(application, record);
+        return save();
+    }
+
+    /**
+     * Lets edits of the definitions win. The record of an application ends when that is removed. It stays if the application was missing
+     * from the start, because its file may only have a mistake.
+     */
+    void follow(Map<String, List<ApplicationConfig>> definitions) {
+        Map<String, DeployRecord> before = all();
+        before.forEach((name, record) -> {
+            List<ApplicationConfig> defined = definitions.get(name);
+            Optional<DeployRecord> next = defined == null
+                    ? Optional.of(record).filter(unused -> !present.contains(name))
+                    : record.following(defined);
+            next.ifPresentOrElse(kept -> records.put(name, kept), () -> records.remove(name));
+            if (defined != null && next.isEmpty()) {
+                log.info(
+                        "the definition of {} has changed, so it serves from {} and its deploys are forgotten",
+                        name,
+                        Release.label(defined));
+            } else if (defined != null
+                    && !present.contains(name)
+                    && !record.current().target().equals(Release.AS_DEFINED)) {
+                log.info(
+                        "{} was deployed to {}, which counts in place of {}",
+                        name,
+                        record.current().target(),
+                        Release.label(defined));
+            }
+        });
+        present = definitions.keySet();
+        if (!records.equals(before)) {
+            var unused = save();
+        }
+    }
+
+    private CompletableFuture<Optional<String>> save() {
+        Map<String, DeployRecord> now = new TreeMap<>(records);
+        return file.map(saved -> saved.save(() -> text(now)))
+                .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
+    }
+
+    private static String text(Map<String, DeployRecord> records) {
+        JsonTrees json = new JsonTrees();
+        ObjectNode all = json.createObjectNode();
+        records.forEach((name, record) -> {
+            ObjectNode one = all.putObject(name)
+                    .put("defined-targets", record.definedTargets())
+                    .put("defined-version", record.definedVersion());
+            write(record.current(), one.putObject("current"));
+            record.previous().ifPresent(previous -> write(previous, one.putObject("previous")));
+            record.canary()
+                    .ifPresent(canary ->
+                            write(canary.release(), one.putObject("canary").put("percent", canary.percent())));
+        });
+        return json.text(all);
+    }
+
+    private static void write(Release release, ObjectNode json) {
+        json.put("target", release.target()).put("version", release.version());
+    }
+
+    private static Map<String, DeployRecord> parse(String text) throws IOException {
+        Map<String, DeployRecord> records = new HashMap<>();
+        for (Map.Entry<String, JsonNode> entry : new JsonTrees().readTree(text).properties()) {
+            JsonNode one = entry.getValue();
+            records.put(
+                    entry.getKey(),
+                    new DeployRecord(
+                            one.path("defined-targets").asText(),
+                            one.path("defined-version").asText(),
+                            release(one.path("current")),
+                            Optional.ofNullable(one.get("previous")).map(DeployRecords::release),
+                            Optional.ofNullable(one.get("canary"))
+                                    .map(canary -> new DeployRecord.Canary(
+                                            release(canary),
+                                            canary.path("percent").asInt()))));
+        }
+        return records;
+    }
+
+    private static Release release(JsonNode json) {
+        String target = json.path("target").asText();
+        return new Release(
+                target.equals(Release.AS_DEFINED) ? target : ApplicationTarget.parse(target),
+                json.path("version").asText());
+    }
+}

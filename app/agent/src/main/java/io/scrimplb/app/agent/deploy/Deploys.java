@@ -1,0 +1,410 @@
+package io.scrimplb.app.agent.deploy;
+
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationTarget;
+import io.scrimplb.app.agent.deploy.SwitchDeploy.Kind;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.routing.condition.FleetUsage;
+import io.scrimplb.membership.ApplicationUsage;
+import io.scrimplb.membership.ApplicationUsage.VersionState;
+import io.scrimplb.membership.DrainProgress;
+import io.scrimplb.membership.HoldMode;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MembershipEvents;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Runs the deploys and the sleep of this machine's applications on one worker, which has no thread while there is neither. Thread-safe. */
+public final class Deploys implements Feature, MembershipEvents {
+    /** Between two steps while somebody waits. */
+    private static final Duration BUSY_PAUSE = Duration.ofMillis(10);
+
+    private static final Duration IDLE_PAUSE = Duration.ofSeconds(1);
+
+    /** For a promotion or a roll-back. Its target runs already, and its command waits for one answer. */
+    private static final DeployRequest DECISION = new DeployRequest(
+            Optional.empty(),
+            Optional.empty(),
+            OptionalInt.empty(),
+            Duration.ofSeconds(5),
+            Duration.ofSeconds(10),
+            false);
+
+    private final ApplicationHost host;
+    private final Worker worker;
+    private final LongSupplier nanoTime;
+    private final AtomicBoolean stepDue = new AtomicBoolean();
+
+    /** Whether any application is deployed or may sleep. */
+    private volatile boolean active;
+
+    private volatile boolean started;
+
+    private volatile Set<String> deploying = Set.of();
+
+    // For the worker.
+    private final DeployRecords records;
+    private final Sleepers sleepers;
+
+    /** The last deploy of each application. It stays after its end, because its command asks for the result. */
+    private final Map<String, Deploy> deploys = new HashMap<>();
+
+    private Map<String, List<ApplicationConfig>> followed = Map.of();
+    private Worker.Scheduled next = Worker.Scheduled.NONE;
+
+    /**
+     * @param file keeps where applications were deployed to; empty if this process keeps nothing
+     * @param nanoTime as {@link System#nanoTime}
+     */
+    public Deploys(
+            ApplicationHost host,
+            Service.Finder services,
+            Optional<SavedState> file,
+            Worker worker,
+            LongSupplier nanoTime) {
+        this.host = host;
+        this.worker = worker;
+        this.nanoTime = nanoTime;
+        this.records = new DeployRecords(file);
+        this.sleepers = new Sleepers(host, services);
+    }
+
+    /** Reads the deploys of earlier runs. Has to come before the first announcement. */
+    @Override
+    public void open(FeatureContext context) {
+        context.addListener(this);
+        context.addProblems(sleepers::problems);
+        records.read();
+        active = !records.all().isEmpty();
+        host.use(new Overlay(records.all(), Map.of(), Set.of(), Set.of()));
+    }
+
+    @Override
+    public void start() {
+        started = true;
+        definitionsChanged();
+    }
+
+    /** The definitions may have changed. */
+    public void definitionsChanged() {
+        if (active
+                || host.defined().values().stream()
+                        .flatMap(List::stream)
+                        .anyMatch(one -> one.sleep().isPresent())) {
+            stepSoon();
+        }
+    }
+
+    @Override
+    public void progressed(Member loadBalancer, DrainProgress progress) {
+        if (active) {
+            stepSoon();
+        }
+    }
+
+    private void stepSoon() {
+        if (started && stepDue.compareAndSet(false, true)) {
+            worker.execute(this::step);
+        }
+    }
+
+    /** Names of the applications of this machine. */
+    public Set<String> applications() {
+        return host.defined().keySet();
+    }
+
+    /** Names of the applications with a deploy that has not ended. */
+    public Set<String> deploying() {
+        return deploying;
+    }
+
+    /** Begins a deploy, which its command has to {@link #renew}. Like the next methods, it fails with {@link DeployRefused}. */
+    public CompletableFuture<DeployStatus> begin(String application, DeployRequest request) {
+        return worker.submit(() -> {
+            long now = nanoTime.getAsLong();
+            List<ApplicationConfig> defined = definitionForDeploy(application);
+            Deploy deploy = request.target().isEmpty()
+                    ? new RestartDeploy(host, sleepers, records, defined, request, now)
+                    : switchTo(defined, request, now);
+            deploy.progress().renew(now);
+            return run(deploy).status();
+        });
+    }
+
+    private List<ApplicationConfig> definitionForDeploy(String application) throws DeployRefused {
+        List<ApplicationConfig> defined = host.defined().get(application);
+        if (running().anyMatch(deploy -> deploy.progress().application().equals(application))) {
+            throw DeployRefused.because("another deploy of " + application + " is running; wait until it has ended");
+        }
+        if (defined == null) {
+            throw DeployRefused.unknown("this machine has no application of that name");
+        }
+        if (!defined.get(0).protocol().usesTcp()) {
+            throw DeployRefused.because(application
+                    + " has the protocol udp, and datagrams cannot be held; restart it, or edit its definition");
+        }
+        if (defined.stream()
+                .noneMatch(one -> Overlay.hasAddress(one) || one.endpoint().isPresent())) {
+            throw DeployRefused.because(
+                    application + " has no endpoint, because a filter answers all its requests; edit its definition");
+        }
+        Set<String> others = new HashSet<>(canaries().keySet());
+        running().forEach(deploy -> others.add(deploy.progress().application()));
+        others.remove(application);
+        if (others.size() >= ApplicationUsage.MAX_DEPLOYS) {
+            throw DeployRefused.because(
+                    "this machine has " + others.size() + " deploys and canaries already; end one first");
+        }
+        return defined;
+    }
+
+    private Deploy switchTo(List<ApplicationConfig> defined, DeployRequest request, long now) throws DeployRefused {
+        String name = defined.get(0).name();
+        if (host.isInContainers(name) || Overlay.sleepOf(defined).isPresent()) {
+            throw DeployRefused.because(
+                    name + (host.isInContainers(name) ? " follows its containers" : " sleeps with its unit")
+                            + ", so it cannot move to another target; use scrimp deploy " + name + " -- COMMAND");
+        }
+        DeployRecord record = records.of(defined);
+        String named = request.target().orElseThrow();
+        String target = named.equals(Release.targets(defined)) ? Release.AS_DEFINED : named;
+        Optional<Release> canary = record.canary().map(DeployRecord.Canary::release);
+        if (canary.filter(other -> !other.target().equals(target)).isPresent()) {
+            throw DeployRefused.because(
+                    name + " has a canary at " + Release.label(canary.get().endpoints(defined))
+                            + "; end it first with scrimp promote " + name + " or scrimp rollback " + name);
+        }
+        if (request.canary().isPresent()
+                && record.current().endpoints(defined).stream()
+                        .map(ApplicationTarget::of)
+                        .anyMatch(named::equals)) {
+            throw DeployRefused.because(
+                    name + " serves from " + named + " already; start the canary at another target");
+        }
+        Release wanted = new Release(
+                target, request.version().orElse(canary.orElse(record.current()).version()));
+        try {
+            return new SwitchDeploy(host, records, defined, wanted, request, Kind.DEPLOY, now);
+        } catch (IllegalArgumentException misfit) {
+            throw DeployRefused.because(String.valueOf(misfit.getMessage()));
+        }
+    }
+
+    /** What the command of a deploy has to say. */
+    public enum Signal {
+        /** It is still there. */
+        ALIVE,
+        /** The program that restarts the application has ended. */
+        SUCCEEDED,
+        FAILED,
+        /** It is being interrupted. */
+        ABORTED
+    }
+
+    /** Keeps a deploy going, and returns how far it has come. */
+    public CompletableFuture<DeployStatus> renew(String application, String id, Signal signal) {
+        return worker.submit(() -> {
+            Deploy deploy = deploys.get(application);
+            if (deploy == null || !deploy.progress().status().id().equals(id)) {
+                throw DeployRefused.unknown(
+                        "this process does not know that deploy; it has restarted, or another deploy has begun");
+            }
+            long now = nanoTime.getAsLong();
+            deploy.progress().renew(now);
+            if (signal == Signal.ABORTED) {
+                deploy.progress().abort();
+            } else if (signal != Signal.ALIVE && deploy instanceof RestartDeploy restart) {
+                restart.commandEnded(signal == Signal.SUCCEEDED, now);
+            }
+            return deploy.progress().status();
+        });
+    }
+
+    /**
+     * Ends the canary of an application, or undoes its last deploy.
+     *
+     * @param promote whether the canary stays; else what served before does
+     * @param version the one that is promoted or rolled back; empty for whichever it is
+     * @param dryRun whether only to say what would happen
+     * @return completed at the end
+     */
+    public CompletableFuture<DeployStatus> decide(
+            String application, boolean promote, Optional<String> version, boolean dryRun) {
+        return worker.submit(() -> {
+                    List<ApplicationConfig> defined = host.defined().get(application);
+                    DeployRecord record = defined == null ? null : records.of(defined);
+                    Release winner = record == null
+                            ? null
+                            : winner(application, record, promote, version).orElse(null);
+                    if (winner == null) {
+                        throw DeployRefused.unknown(
+                                "this machine has no such deploy to " + (promote ? "promote" : "roll back"));
+                    }
+                    if (dryRun) {
+                        String effect = "nothing was changed; " + application + " would serve only from "
+                                + Release.label(winner.endpoints(definitionForDeploy(application)));
+                        return CompletableFuture.completedFuture(
+                                new DeployStatus("", DeployStatus.State.DONE, List.of(effect), ""));
+                    }
+                    Kind kind = promote ? Kind.DEPLOY : Kind.ROLL_BACK;
+                    return run(new SwitchDeploy(
+                                    host,
+                                    records,
+                                    definitionForDeploy(application),
+                                    winner,
+                                    DECISION,
+                                    kind,
+                                    nanoTime.getAsLong()))
+                            .result();
+                })
+                .thenCompose(result -> result);
+    }
+
+    private static Optional<Release> winner(
+            String application, DeployRecord record, boolean promote, Optional<String> version) {
+        Optional<Release> canary = record.canary().map(DeployRecord.Canary::release);
+        String newest =
+                VersionChoice.text(application, canary.orElse(record.current()).version());
+        if (version.filter(named -> !VersionChoice.text(application, named).equals(newest))
+                .isPresent()) {
+            return Optional.empty();
+        }
+        return promote ? canary : canary.isPresent() ? Optional.of(record.current()) : record.previous();
+    }
+
+    private DeployProgress run(Deploy deploy) {
+        deploys.put(deploy.progress().application(), deploy);
+        follow(nanoTime.getAsLong());
+        // Its first step needs the answers to its own mode.
+        publish(nanoTime.getAsLong());
+        return deploy.progress();
+    }
+
+    private Stream<Deploy> running() {
+        return deploys.values().stream().filter(deploy -> !deploy.progress().hasEnded());
+    }
+
+    /** The records of the applications that are defined and have a canary, by name. */
+    private Map<String, DeployRecord> canaries() {
+        Map<String, DeployRecord> all = new HashMap<>(records.all());
+        all.entrySet().removeIf(entry -> entry.getValue().canary().isEmpty() || !followed.containsKey(entry.getKey()));
+        return all;
+    }
+
+    private void step() {
+        stepDue.set(false);
+        long now = nanoTime.getAsLong();
+        try {
+            follow(now);
+            running().toList().forEach(deploy -> deploy.step(now));
+            canaries().forEach((name, record) -> followDecision(name, record, now));
+            sleepers.step(
+                    running()
+                            .filter(deploy -> deploy instanceof RestartDeploy restart && restart.needsItAlone())
+                            .map(deploy -> deploy.progress().application())
+                            .collect(Collectors.toSet()),
+                    now);
+        } finally {
+            publish(now);
+        }
+    }
+
+    private void follow(long now) {
+        Map<String, List<ApplicationConfig>> definitions = host.defined();
+        if (!definitions.equals(followed)) {
+            followed = definitions;
+            records.follow(definitions);
+            sleepers.follow(definitions, records, now);
+            deploys.values()
+                    .removeIf(deploy -> deploy.progress().result().isDone()
+                            && !definitions.containsKey(deploy.progress().application()));
+        }
+    }
+
+    /** Withdraws the loser if a canary was promoted or rolled back at a load balancer. */
+    private void followDecision(String name, DeployRecord record, long now) {
+        Deploy last = deploys.get(name);
+        if (last != null && (!last.progress().hasEnded() || !last.progress().hasTaken(IDLE_PAUSE, now))) {
+            return;
+        }
+        FleetUsage usage = host.usage(name);
+        Release canary = record.canary().orElseThrow().release();
+        String version = VersionChoice.text(name, canary.version());
+        boolean lost =
+                usage.remembers(version, VersionState.ROLLED_BACK) || usage.remembers(version, VersionState.REPLACED);
+        String old = VersionChoice.text(name, record.current().version());
+        boolean won = usage.remembers(version, VersionState.CURRENT)
+                && (usage.remembers(old, VersionState.REPLACED) || usage.remembers(old, VersionState.ROLLED_BACK));
+        if (lost != won) {
+            deploys.put(
+                    name,
+                    new SwitchDeploy(
+                            host,
+                            records,
+                            Objects.requireNonNull(followed.get(name)),
+                            won ? canary : record.current(),
+                            DECISION,
+                            Kind.DECIDED,
+                            now));
+        }
+    }
+
+    /** Tells the load balancers what the deploys and the sleepers need, and plans the next step. */
+    private void publish(long now) {
+        Map<String, HoldMode> modes = new HashMap<>();
+        Map<String, Overlay.Extras> extras = new HashMap<>();
+        canaries().keySet().forEach(name -> modes.put(name, HoldMode.CANARY));
+        modes.putAll(sleepers.modes(now));
+        running().forEach(deploy -> {
+            modes.put(deploy.progress().application(), deploy.mode());
+            extras.put(deploy.progress().application(), deploy.extras());
+        });
+        active = !modes.isEmpty()
+                || !records.all().isEmpty()
+                || !sleepers.problems().isEmpty();
+        deploying = extras.keySet();
+        next.cancel();
+        boolean busy =
+                !extras.isEmpty() || !sleepers.applications(Sleeper::isBusy).isEmpty();
+        next = modes.isEmpty() ? Worker.Scheduled.NONE : worker.after(busy ? BUSY_PAUSE : IDLE_PAUSE, this::step);
+        host.use(new Overlay(
+                records.all(),
+                extras,
+                sleepers.applications(Sleeper::isAwake),
+                sleepers.applications(Sleeper::isWarming)));
+        host.hold(modes, sleepers.applications(sleeper -> sleeper.startFailure().isPresent()));
+        deploys.values().forEach(deploy -> deploy.progress().publish());
+    }
+
+    /** Ends the holds. The load balancers know the stopped applications from the announcement. */
+    @Override
+    public void leave() {
+        worker.close(IDLE_PAUSE);
+        host.hold(Map.of(), Set.of());
+    }
+
+    @Override
+    public void release() {
+        leave();
+    }
+
+    @Override
+    public void close() {
+        worker.close();
+    }
+}

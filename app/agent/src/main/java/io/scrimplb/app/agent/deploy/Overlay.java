@@ -1,0 +1,134 @@
+package io.scrimplb.app.agent.deploy;
+
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.model.application.SleepConfig;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.NamedEndpoint;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** How deploys and sleep change the applications that are defined. Immutable. */
+public final class Overlay {
+    /** Before anything is known. Applications that may sleep count as stopped. */
+    public static final Overlay NONE = new Overlay(Map.of(), Map.of(), Set.of(), Set.of());
+
+    /** For a stopped application without a port of its own: that of the discard service (RFC 863). No request goes there. */
+    private static final int UNUSED_PORT = 9;
+
+    /**
+     * What a deploy needs while it runs.
+     *
+     * @param standby endpoints to announce besides the others
+     * @param hidden as in {@link Result}
+     * @param kept stands for the application while that has no endpoint
+     */
+    record Extras(List<ApplicationConfig> standby, List<ApplicationConfig> hidden, Optional<ApplicationConfig> kept) {
+        static final Extras NONE = new Extras(List.of(), List.of(), Optional.empty());
+    }
+
+    /** @param hidden endpoints that are not announced, but can be reached: they are checked, or finish their requests */
+    public record Result(List<ApplicationConfig> announced, List<ApplicationConfig> hidden) {}
+
+    private final Map<String, DeployRecord> records;
+    private final Map<String, Extras> extras;
+    private final Set<String> awake;
+    private final Set<String> starting;
+
+    /**
+     * @param awake those that may sleep, and serve now
+     * @param starting those that may sleep, and are checked now
+     */
+    Overlay(Map<String, DeployRecord> records, Map<String, Extras> extras, Set<String> awake, Set<String> starting) {
+        this.records = records;
+        this.extras = extras;
+        this.awake = awake;
+        this.starting = starting;
+    }
+
+    /** How an application sleeps; empty unless all its endpoints say the same. */
+    static Optional<SleepConfig> sleepOf(List<ApplicationConfig> endpoints) {
+        return endpoints
+                .get(0)
+                .sleep()
+                .filter(first -> endpoints.stream().allMatch(one -> one.sleep().equals(Optional.of(first))));
+    }
+
+    /** Whether there is something to connect to. A stopped container has nothing, nor has an application that a filter answers. */
+    static boolean hasAddress(ApplicationConfig endpoint) {
+        return endpoint.applicationPort() != Application.NO_PORT
+                || endpoint.local().isPresent();
+    }
+
+    /** Where an application serves, if a deploy has taken it to other targets than these. */
+    public Optional<String> deployedTo(List<ApplicationConfig> defined) {
+        return Optional.of(Release.targets(deployed(defined)))
+                .filter(targets -> !targets.equals(Release.targets(defined)));
+    }
+
+    private List<ApplicationConfig> deployed(List<ApplicationConfig> defined) {
+        return Optional.ofNullable(records.get(defined.get(0).name()))
+                .flatMap(record -> record.following(defined))
+                .map(record -> record.endpoints(defined))
+                .orElse(defined);
+    }
+
+    /** @param definitions the endpoints of each application, by name */
+    public Result apply(Map<String, List<ApplicationConfig>> definitions) {
+        Result result = new Result(new ArrayList<>(), new ArrayList<>());
+        definitions.forEach((name, defined) -> add(name, defined, result));
+        extras.forEach((name, extra) -> extra.kept()
+                .filter(unused -> !definitions.containsKey(name))
+                .ifPresent(last -> result.announced().add(stopped(last))));
+        return result;
+    }
+
+    private void add(String name, List<ApplicationConfig> defined, Result to) {
+        List<ApplicationConfig> endpoints = deployed(defined);
+        Extras extra = extras.getOrDefault(name, Extras.NONE);
+        boolean sleeps = sleepOf(defined).isPresent();
+        boolean missing =
+                (sleeps || extra.kept().isPresent()) && endpoints.stream().noneMatch(Overlay::hasAddress);
+        if (missing || (sleeps && !awake.contains(name))) {
+            to.announced().add(stopped(endpoints.get(0)));
+            to.hidden().addAll(starting.contains(name) ? endpoints : List.of());
+        } else {
+            to.announced().addAll(endpoints);
+            to.announced().addAll(extra.standby());
+        }
+        to.hidden().addAll(extra.hidden());
+    }
+
+    /**
+     * The address of a stopped container may soon belong to another one, so only a port of this machine stays. The announced options stay
+     * too: they name the index files and the fallback, whose protection also applies to the requests that wait.
+     */
+    private static ApplicationConfig stopped(ApplicationConfig endpoint) {
+        boolean ownPort = endpoint.endpoint().isEmpty() && endpoint.applicationPort() != Application.NO_PORT;
+        ApplicationOptions announced = endpoint.toApplication().options();
+        return endpoint.as(endpoint.version(), endpoint.weight(), announced)
+                .at(
+                        ownPort ? endpoint.applicationPort() : UNUSED_PORT,
+                        Optional.empty(),
+                        Optional.of(NamedEndpoint.of(Application.STOPPED, null)));
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Overlay overlay
+                && records.equals(overlay.records)
+                && extras.equals(overlay.extras)
+                && awake.equals(overlay.awake)
+                && starting.equals(overlay.starting);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(records, extras, awake, starting);
+    }
+}

@@ -1,0 +1,181 @@
+package io.scrimplb.app.agent.deploy;
+
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.agent.deploy.DeployStatus.State;
+import io.scrimplb.app.routing.condition.FleetUsage;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationUsage;
+import io.scrimplb.membership.HoldMode;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+
+/** Holds the requests of an application while a command restarts it. Each step has a time limit, so the hold always ends. Not thread-safe. */
+final class RestartDeploy implements Deploy {
+    /** Time to become healthy after a command that has failed or was interrupted. It may have begun the restart. */
+    static final Duration RECOVERY = Duration.ofSeconds(10);
+
+    private enum Phase {
+        DRAINING,
+        RUNNING,
+        CHECKING,
+        RELEASING
+    }
+
+    private final ApplicationHost host;
+    private final Sleepers sleepers;
+    private final DeployRecords records;
+    private final DeployRequest request;
+    private final DeployProgress progress;
+    private final HealthWait health;
+    private final String name;
+    private final ApplicationConfig template;
+    private Phase phase = Phase.DRAINING;
+    private Duration healthLimit = Duration.ZERO;
+    private boolean interrupted;
+
+    RestartDeploy(
+            ApplicationHost host,
+            Sleepers sleepers,
+            DeployRecords records,
+            List<ApplicationConfig> defined,
+            DeployRequest request,
+            long nowNanos) {
+        this.host = host;
+        this.sleepers = sleepers;
+        this.records = records;
+        this.request = request;
+        this.template = records.of(defined).endpoints(defined).get(0);
+        this.name = template.name();
+        this.progress = new DeployProgress(name, nowNanos);
+        this.health = new HealthWait(host, true);
+        progress.say("holding new requests to " + name);
+    }
+
+    @Override
+    public DeployProgress progress() {
+        return progress;
+    }
+
+    @Override
+    public HoldMode mode() {
+        return phase == Phase.RELEASING ? HoldMode.SWITCH : HoldMode.PAUSE;
+    }
+
+    /** The command may delete a container before it makes the next one. */
+    @Override
+    public Overlay.Extras extras() {
+        return new Overlay.Extras(List.of(), List.of(), Optional.of(template));
+    }
+
+    /** Whether nothing else may start or stop the application now. */
+    boolean needsItAlone() {
+        return phase == Phase.DRAINING || phase == Phase.RUNNING;
+    }
+
+    /** The command has ended. Does nothing the second time. */
+    void commandEnded(boolean succeeded, long nowNanos) {
+        if (phase == Phase.RUNNING && !progress.hasEnded()) {
+            progress.say("waiting until " + name + " is healthy");
+            sleepers.wake(name, nowNanos);
+            awaitHealth(succeeded ? request.timeout() : RECOVERY, nowNanos);
+        }
+    }
+
+    private void awaitHealth(Duration limit, long nowNanos) {
+        phase = Phase.CHECKING;
+        healthLimit = Collections.min(List.of(limit, request.timeout()));
+        progress.next(State.WORKING, nowNanos);
+    }
+
+    @Override
+    public void step(long nowNanos) {
+        if (progress.isAbandoned(nowNanos) && !interrupted && phase != Phase.RELEASING) {
+            interrupted = true;
+            if (phase == Phase.DRAINING) {
+                progress.end(
+                        State.FAILED, "the deploy was interrupted before its command; " + name + " serves as before");
+                return;
+            }
+            commandEnded(false, nowNanos);
+            awaitHealth(RECOVERY, nowNanos);
+        }
+        switch (phase) {
+            case DRAINING -> drain(nowNanos);
+            case RUNNING -> watchCommand(nowNanos);
+            case CHECKING -> check(nowNanos);
+            case RELEASING -> release(nowNanos);
+        }
+    }
+
+    private void drain(long nowNanos) {
+        FleetUsage usage = host.usage(name);
+        int requests = usage.requests(any -> true);
+        if (!usage.isComplete()) {
+            progress.waitsFor("the load balancers");
+            if (progress.hasTaken(ANSWER, nowNanos) && progress.hasTaken(request.drainTimeout(), nowNanos)) {
+                progress.end(
+                        State.FAILED,
+                        DeployProgress.silence(usage) + ", so the command was not run; " + name + " serves as before");
+            }
+        } else if (requests > 0 && !progress.hasTaken(request.drainTimeout(), nowNanos)) {
+            progress.waitsFor(DeployProgress.requests(requests) + " in flight");
+        } else {
+            progress.warnOfUnreachable(usage);
+            if (requests > 0) {
+                progress.warn(DeployProgress.requests(requests) + " still in flight after "
+                        + request.drainTimeout().toSeconds() + " s, which the restart may cut");
+            }
+            int streams = usage.streams(any -> true);
+            if (streams > 0) {
+                progress.say(DeployProgress.streams(streams) + " open, which the restart will end");
+            }
+            phase = Phase.RUNNING;
+            progress.next(State.HOLDING, nowNanos);
+        }
+    }
+
+    private void watchCommand(long nowNanos) {
+        if (progress.hasTaken(request.timeout(), nowNanos)) {
+            progress.end(
+                    State.FAILED,
+                    "the command took more than " + request.timeout().toSeconds() + " s, so the requests to " + name
+                            + " were released before its end; do slow work before the deploy, or raise --timeout");
+        }
+    }
+
+    private void check(long nowNanos) {
+        List<ApplicationConfig> defined = host.defined().get(name);
+        Optional<String> unstarted = sleepers.failure(name);
+        if (defined != null
+                && sleepers.isAwake(name)
+                && health.hasPassed(records.of(defined).endpoints(defined), nowNanos)) {
+            phase = Phase.RELEASING;
+            progress.next(State.WORKING, nowNanos);
+        } else if (unstarted.isPresent()) {
+            progress.end(State.FAILED, name + " " + unstarted.get());
+        } else if (progress.hasTaken(healthLimit, nowNanos)) {
+            progress.end(
+                    State.FAILED,
+                    name + " is not healthy after " + healthLimit.toSeconds() + " s (" + health.reason()
+                            + "), and its requests are no longer held; look at its log, or set its health");
+        } else {
+            progress.waitsFor(health.reason() + "; "
+                    + DeployProgress.requests(host.usage(name).waiting()) + " held");
+        }
+    }
+
+    private void release(long nowNanos) {
+        FleetUsage usage = host.usage(name);
+        boolean known = usage.isComplete()
+                && usage.endpoints()
+                        .noneMatch(one -> one.name().equals(Application.STOPPED)
+                                && one.role() != ApplicationUsage.EndpointRole.WITHDRAWN);
+        if (known || progress.hasTaken(ANSWER, nowNanos)) {
+            progress.end(
+                    interrupted ? State.FAILED : State.DONE,
+                    (interrupted ? "the deploy was interrupted; " : "") + name + " is healthy and serves again");
+        }
+    }
+}

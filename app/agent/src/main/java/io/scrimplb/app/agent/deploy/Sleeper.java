@@ -1,0 +1,334 @@
+package io.scrimplb.app.agent.deploy;
+
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.model.application.SleepConfig;
+import io.scrimplb.app.routing.condition.FleetUsage;
+import io.scrimplb.membership.HoldMode;
+import io.scrimplb.seed.io.Backoff;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stops one {@link Service} when its applications are idle at all load balancers, and starts it when requests wait. It holds the requests
+ * before it stops anything, and goes on only if every load balancer still has none then. Times are {@link System#nanoTime()}. Not
+ * thread-safe.
+ */
+final class Sleeper {
+    /** Time to start and become healthy. Less than requests wait, so that they learn of the failure. */
+    static final Duration START_LIMIT = Duration.ofSeconds(50);
+
+    /** Time to become healthy if somebody else has started it. It then gets requests anyway, as any application does. */
+    private static final Duration WARM_LIMIT = Duration.ofSeconds(10);
+
+    /** Time for the load balancers to confirm a hold. */
+    private static final Duration DOZE_LIMIT = Duration.ofSeconds(5);
+
+    /** Between two looks whether somebody else has started or stopped it. */
+    private static final Duration LOOK_PAUSE = Duration.ofSeconds(30);
+
+    /** The same while it starts, or while requests wait although it should be awake. */
+    private static final Duration SHORT_LOOK_PAUSE = Duration.ofSeconds(1);
+
+    /** After a start or a stop that has failed. */
+    private static final Backoff RETRY = Backoff.ofMillis(5_000, 300_000);
+
+    private static final Logger log = LoggerFactory.getLogger(Sleeper.class);
+
+    private enum State {
+        UNKNOWN,
+        AWAKE,
+        DOZING,
+        STOPPING,
+        ASLEEP,
+        STARTING,
+        WARMING
+    }
+
+    private final ApplicationHost host;
+    private final Service service;
+    private Map<String, List<ApplicationConfig>> applications = Map.of();
+    private State state = State.UNKNOWN;
+    private long sinceNanos;
+    private long usedNanos;
+
+    /** The last {@link io.scrimplb.membership.ApplicationUsage#activity}, by the id of a load balancer and an application. */
+    private final Map<String, Long> activity = new HashMap<>();
+
+    private CompletableFuture<?> operation = new CompletableFuture<>();
+    private @Nullable CompletableFuture<Boolean> look;
+    private long lookedNanos;
+    private boolean lookDue = true;
+    private HealthWait health;
+
+    /** When this process began the present start; null if somebody else did. */
+    private @Nullable Long startedNanos;
+
+    private boolean wanted;
+    private int failures;
+    private long retryNanos;
+    private Optional<String> startFailure = Optional.empty();
+    private Optional<String> stopFailure = Optional.empty();
+
+    Sleeper(ApplicationHost host, Service service, long nowNanos) {
+        this.host = host;
+        this.service = service;
+        this.health = new HealthWait(host, false);
+        this.retryNanos = nowNanos;
+    }
+
+    /** Sets the endpoints of the applications that the service runs, by name. */
+    void follow(Map<String, List<ApplicationConfig>> next) {
+        // A container that starts or ends changes its endpoint.
+        lookDue |= !next.equals(applications);
+        applications = next;
+    }
+
+    Set<String> applications() {
+        return applications.keySet();
+    }
+
+    Service service() {
+        return service;
+    }
+
+    /** Starts it at the next step, also after a failure, and even if it seems to run. */
+    void wake(long nowNanos) {
+        wanted = true;
+        retryNanos = nowNanos;
+        startFailure = Optional.empty();
+    }
+
+    boolean isAwake() {
+        return (state == State.AWAKE || state == State.DOZING) && !wanted;
+    }
+
+    /** Whether its endpoints are being checked. */
+    boolean isWarming() {
+        return state == State.WARMING;
+    }
+
+    /** Whether it waits for something that takes only a moment. */
+    boolean isBusy() {
+        return look != null || wanted || (state != State.AWAKE && state != State.ASLEEP);
+    }
+
+    HoldMode mode(long nowNanos) {
+        return switch (state) {
+            case AWAKE -> HoldMode.WATCH;
+            case DOZING -> HoldMode.PAUSE;
+            case ASLEEP -> mayRetry(nowNanos) || startFailure.isEmpty() ? HoldMode.SLEEP : HoldMode.START_FAILED;
+            case UNKNOWN, STOPPING, STARTING, WARMING -> HoldMode.SLEEP;
+        };
+    }
+
+    /** Completes a sentence that begins with an application; empty unless the last start has failed. */
+    Optional<String> startFailure() {
+        return startFailure;
+    }
+
+    /** The same for any failure. */
+    Optional<String> problem() {
+        return startFailure.or(() -> stopFailure);
+    }
+
+    void step(long nowNanos) {
+        boolean waiting =
+                applications().stream().anyMatch(name -> host.usage(name).waiting() > 0);
+        if (state == State.STOPPING || state == State.STARTING) {
+            awaitOperation(nowNanos);
+        } else if (wanted || (state == State.ASLEEP && waiting && (startFailure.isEmpty() || mayRetry(nowNanos)))) {
+            wanted = false;
+            startedNanos = nowNanos;
+            operation = service.start();
+            enter(State.STARTING, nowNanos);
+        } else {
+            isRunning(waiting || state == State.WARMING, nowNanos).ifPresent(running -> found(running, nowNanos));
+            if (state == State.WARMING) {
+                warm(nowNanos);
+            } else if (state == State.AWAKE && !hasAddresses()) {
+                startedNanos = null;
+                enter(State.WARMING, nowNanos);
+            } else if (state == State.AWAKE || state == State.DOZING) {
+                watch(waiting, nowNanos);
+            }
+        }
+    }
+
+    /** Empty until there is a new answer. If the question fails, requests are let through, which does least harm. */
+    private Optional<Boolean> isRunning(boolean soon, long nowNanos) {
+        CompletableFuture<Boolean> asked = look;
+        if (asked != null && asked.isDone()) {
+            look = null;
+            return asked.isCompletedExceptionally()
+                    ? Optional.of(true).filter(unused -> state == State.UNKNOWN)
+                    : Optional.of(asked.join());
+        }
+        if (asked == null && (lookDue || nowNanos - lookedNanos >= (soon ? SHORT_LOOK_PAUSE : LOOK_PAUSE).toNanos())) {
+            lookDue = false;
+            lookedNanos = nowNanos;
+            look = service.isRunning();
+        }
+        return Optional.empty();
+    }
+
+    private void found(boolean running, long nowNanos) {
+        if (running && (state == State.UNKNOWN || state == State.ASLEEP)) {
+            startedNanos = null;
+            enter(State.WARMING, nowNanos);
+        } else if (!running && state == State.WARMING && startedNanos != null) {
+            failToStart("it ended right after its start; look at its log", nowNanos);
+        } else if (!running && state != State.ASLEEP) {
+            log.info("{} is not running; the next request starts it", names());
+            enter(State.ASLEEP, nowNanos);
+        }
+    }
+
+    private void awaitOperation(long nowNanos) {
+        Optional<String> failure = failure(operation);
+        if (state == State.STARTING && failure.isPresent()) {
+            failToStart(failure.get(), nowNanos);
+        } else if (state == State.STARTING && operation.isDone()) {
+            enter(State.WARMING, nowNanos);
+        } else if (state == State.STARTING && isStartOverdue(nowNanos)) {
+            failToStart("its start takes more than " + START_LIMIT.toSeconds() + " s", nowNanos);
+        } else if (failure.isPresent()) {
+            stopFailure = Optional.of("cannot be put to sleep, and goes on running: " + failure.get());
+            retryNanos = nowNanos + RETRY.after(++failures).toNanos();
+            startedNanos = null;
+            enter(State.WARMING, nowNanos);
+        } else if (operation.isDone()) {
+            log.info("{} sleeps", names());
+            stopFailure = Optional.empty();
+            failures = 0;
+            enter(State.ASLEEP, nowNanos);
+        }
+    }
+
+    private void warm(long nowNanos) {
+        Long started = startedNanos;
+        boolean passed = health.hasPassed(
+                        applications.values().stream().flatMap(List::stream).toList(), nowNanos)
+                && hasAddresses();
+        if (passed || (started == null && hasAddresses() && nowNanos - sinceNanos >= WARM_LIMIT.toNanos())) {
+            if (started != null) {
+                log.info("{} is awake after {} ms", names(), TimeUnit.NANOSECONDS.toMillis(nowNanos - started));
+            }
+            failures = startFailure.isPresent() ? 0 : failures;
+            startFailure = Optional.empty();
+            enter(State.AWAKE, nowNanos);
+        } else if (isStartOverdue(nowNanos)) {
+            failToStart(
+                    "it is not healthy after " + START_LIMIT.toSeconds() + " s (" + health.reason()
+                            + "); look at its log",
+                    nowNanos);
+        }
+    }
+
+    private void watch(boolean waiting, long nowNanos) {
+        boolean used = isUsed() || waiting;
+        boolean known =
+                applications().stream().allMatch(name -> host.usage(name).isComplete());
+        if (used) {
+            usedNanos = nowNanos;
+        }
+        if (state == State.AWAKE) {
+            if (known && nowNanos - usedNanos >= idleLimit().toNanos() && mayRetry(nowNanos)) {
+                enter(State.DOZING, nowNanos);
+            }
+        } else if (used || (!known && nowNanos - sinceNanos >= DOZE_LIMIT.toNanos())) {
+            enter(State.AWAKE, nowNanos);
+        } else if (known) {
+            operation = service.stop();
+            enter(State.STOPPING, nowNanos);
+        }
+    }
+
+    /** Whether anything is in flight, or has been since the last call. */
+    private boolean isUsed() {
+        boolean used = false;
+        Set<String> answered = new HashSet<>();
+        boolean complete = true;
+        for (String name : applications()) {
+            FleetUsage usage = host.usage(name);
+            used |= usage.requests(any -> true) + usage.streams(any -> true) > 0;
+            complete &= usage.isComplete();
+            for (FleetUsage.Answer answer : usage.answers()) {
+                String key = answer.id() + ' ' + name;
+                answered.add(key);
+                used |= answer.usage().activity()
+                        != Objects.requireNonNullElse(
+                                activity.put(key, answer.usage().activity()), 0L);
+            }
+        }
+        if (complete) {
+            activity.keySet().retainAll(answered);
+        }
+        return used;
+    }
+
+    private Duration idleLimit() {
+        return applications.values().stream()
+                .flatMap(endpoints -> Overlay.sleepOf(endpoints).stream())
+                .map(SleepConfig::after)
+                .max(Comparator.naturalOrder())
+                .orElseThrow();
+    }
+
+    private boolean isStartOverdue(long nowNanos) {
+        return nowNanos - Objects.requireNonNullElse(startedNanos, sinceNanos) >= START_LIMIT.toNanos();
+    }
+
+    /** A container has none while it is stopped or not healthy. */
+    private boolean hasAddresses() {
+        return applications.values().stream()
+                .allMatch(endpoints -> endpoints.stream().anyMatch(Overlay::hasAddress));
+    }
+
+    private boolean mayRetry(long nowNanos) {
+        return nowNanos - retryNanos >= 0;
+    }
+
+    private void failToStart(String why, long nowNanos) {
+        startFailure = Optional.of("could not be started, so its clients get 503: " + why);
+        retryNanos = nowNanos + RETRY.after(++failures).toNanos();
+        enter(State.ASLEEP, nowNanos);
+    }
+
+    private void enter(State next, long nowNanos) {
+        state = next;
+        sinceNanos = nowNanos;
+        usedNanos = nowNanos;
+        // An answer that is under way is about the time before.
+        look = null;
+        lookedNanos = nowNanos;
+        health = new HealthWait(host, false);
+    }
+
+    private String names() {
+        return String.join(", ", new TreeSet<>(applications()));
+    }
+
+    private static Optional<String> failure(CompletableFuture<?> result) {
+        try {
+            result.getNow(null);
+            return Optional.empty();
+        } catch (CompletionException e) {
+            return Optional.of(
+                    String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
+        }
+    }
+}

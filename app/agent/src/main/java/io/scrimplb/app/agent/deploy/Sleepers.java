@@ -1,0 +1,145 @@
+package io.scrimplb.app.agent.deploy;
+
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.model.application.SleepConfig;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.membership.HoldMode;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A {@link Sleeper} for each service. Applications of the same service sleep and wake together. Only {@link #problems} is thread-safe. */
+final class Sleepers {
+    private static final Logger log = LoggerFactory.getLogger(Sleepers.class);
+
+    private final ApplicationHost host;
+    private final Service.Finder services;
+    private final Problems problems = new Problems();
+
+    /** By the name of the service. */
+    private final Map<String, Sleeper> sleepers = new HashMap<>();
+
+    private final Map<String, Sleeper> byApplication = new HashMap<>();
+    private List<Problem> ofDefinitions = List.of();
+
+    Sleepers(ApplicationHost host, Service.Finder services) {
+        this.host = host;
+        this.services = services;
+    }
+
+    /** Takes the definitions, by name. */
+    void follow(Map<String, List<ApplicationConfig>> definitions, DeployRecords records, long nowNanos) {
+        Map<String, Map<String, List<ApplicationConfig>>> groups = new HashMap<>();
+        List<Problem> found = new ArrayList<>();
+        byApplication.clear();
+        definitions.forEach((name, defined) -> {
+            SleepConfig sleep = Overlay.sleepOf(defined).orElse(null);
+            if (sleep != null) {
+
+                services.of(name, sleep).ifPresent(service -> {
+                    String key = service.name();
+                    byApplication.put(
+                            name, sleepers.computeIfAbsent(key, unused -> new Sleeper(host, service, nowNanos)));
+                    groups.computeIfAbsent(key, unused -> new HashMap<>())
+                            .put(name, records.of(defined).endpoints(defined));
+                });
+            } else if (defined.stream().anyMatch(one -> one.sleep().isPresent())) {
+                found.add(
+                        problem(
+                                name,
+                                "does not sleep, because its endpoints differ in sleep-after or unit; give all of them the same"));
+            }
+        });
+        ofDefinitions = found;
+        for (Map.Entry<String, Sleeper> entry : Map.copyOf(sleepers).entrySet()) {
+            Map<String, List<ApplicationConfig>> group = groups.get(entry.getKey());
+            if (group != null) {
+                entry.getValue().follow(group);
+            } else {
+                sleepers.remove(entry.getKey());
+                dismiss(entry.getValue(), definitions);
+            }
+        }
+    }
+
+    /** Nobody would start a unit that has lost its {@code sleep-after} while it slept. */
+    private void dismiss(Sleeper sleeper, Map<String, List<ApplicationConfig>> definitions) {
+        boolean needed = sleeper.applications().stream()
+                .anyMatch(name -> definitions.containsKey(name)
+                        && !byApplication.containsKey(name)
+                        && !host.isInContainers(name));
+        if (needed && !sleeper.isAwake()) {
+            var unused = sleeper.service().start().whenComplete((started, failure) -> {
+                if (failure != null) {
+                    log.warn(
+                            "{} no longer sleeps, but could not be started: {}",
+                            sleeper.applications(),
+                            failure.getMessage());
+                }
+            });
+        }
+    }
+
+    /** @param untouchable names of the applications that a deploy is restarting */
+    void step(Set<String> untouchable, long nowNanos) {
+        sleepers.values().stream()
+                .filter(one -> Collections.disjoint(one.applications(), untouchable))
+                .forEach(one -> one.step(nowNanos));
+        List<Problem> all = new ArrayList<>(ofDefinitions);
+        byApplication.forEach(
+                (name, sleeper) -> sleeper.problem().ifPresent(message -> all.add(problem(name, message))));
+        problems.set(all).begun().forEach(problem -> log.warn("{} {}", problem.object(), problem.message()));
+    }
+
+    private static Problem problem(String application, String message) {
+        return new Problem(Subject.application(application), message, Instant.now());
+    }
+
+    /** Starts an application if it is one that may sleep. */
+    void wake(String application, long nowNanos) {
+        of(application).ifPresent(sleeper -> sleeper.wake(nowNanos));
+    }
+
+    /** True for one that never sleeps. */
+    boolean isAwake(String application) {
+        return of(application).map(Sleeper::isAwake).orElse(true);
+    }
+
+    /** As {@link Sleeper#startFailure}. */
+    Optional<String> failure(String application) {
+        return of(application).flatMap(Sleeper::startFailure);
+    }
+
+    private Optional<Sleeper> of(String application) {
+        return Optional.ofNullable(byApplication.get(application));
+    }
+
+    /** Names of the applications whose sleepers are in a state. */
+    Set<String> applications(Predicate<Sleeper> which) {
+        return sleepers.values().stream()
+                .filter(which)
+                .flatMap(one -> one.applications().stream())
+                .collect(Collectors.toSet());
+    }
+
+    Map<String, HoldMode> modes(long nowNanos) {
+        Map<String, HoldMode> modes = new HashMap<>();
+        byApplication.forEach((name, sleeper) -> modes.put(name, sleeper.mode(nowNanos)));
+        return modes;
+    }
+
+    List<Problem> problems() {
+        return problems.get();
+    }
+}

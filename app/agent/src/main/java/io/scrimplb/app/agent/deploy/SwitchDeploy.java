@@ -1,0 +1,297 @@
+package io.scrimplb.app.agent.deploy;
+
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationTarget;
+import io.scrimplb.app.agent.deploy.DeployStatus.State;
+import io.scrimplb.app.routing.condition.FleetUsage;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationUsage.EndpointRole;
+import io.scrimplb.membership.ApplicationUsage.OfEndpoint;
+import io.scrimplb.membership.HoldMode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Moves an application to another target, or gives that a share of the clients. This machine checks the target first. Then it announces
+ * it with the weight 0, so that each load balancer can try it. One announcement makes the switch, so something serves at every moment.
+ * Not thread-safe.
+ */
+final class SwitchDeploy implements Deploy {
+    /** Time after the switch in which the load balancers agree that a new version takes over. */
+    private static final Duration TAKE_OVER = Duration.ofSeconds(3);
+
+    /** Why the application moves. */
+    enum Kind {
+        DEPLOY,
+        /** A person goes back to what served before. */
+        ROLL_BACK,
+        /** The load balancers have promoted or rolled back the canary already, so there is nothing to check. */
+        DECIDED
+    }
+
+    private enum Phase {
+        CHECKING,
+        TRYING,
+        SWITCHING,
+        DRAINING
+    }
+
+    private final ApplicationHost host;
+    private final DeployRecords records;
+    private final List<ApplicationConfig> defined;
+    private final DeployRequest request;
+    private final Kind kind;
+    private final DeployProgress progress;
+    private final HealthWait health;
+    private final String name;
+    private final DeployRecord before;
+    private Release wanted;
+
+    /** The endpoints of the wanted release, and those of them that are not announced yet. */
+    private final List<ApplicationConfig> coming;
+
+    private final List<ApplicationConfig> fresh;
+
+    private List<ApplicationConfig> leaving = List.of();
+    private Phase phase = Phase.CHECKING;
+    private CompletableFuture<Optional<String>> saved = new CompletableFuture<>();
+
+    /** @throws IllegalArgumentException if the release does not fit the definition */
+    SwitchDeploy(
+            ApplicationHost host,
+            DeployRecords records,
+            List<ApplicationConfig> defined,
+            Release wanted,
+            DeployRequest request,
+            Kind kind,
+            long nowNanos) {
+        this.host = host;
+        this.records = records;
+        this.defined = defined;
+        this.wanted = wanted;
+        this.request = request;
+        this.kind = kind;
+        this.name = defined.get(0).name();
+        this.before = records.of(defined);
+        this.coming = wanted.endpoints(defined);
+        this.fresh = without(coming, before.endpoints(defined));
+        this.progress = new DeployProgress(name, nowNanos);
+        this.health = new HealthWait(host, true);
+        if (kind != Kind.DECIDED) {
+            progress.say("waiting until " + Release.label(coming) + " is healthy");
+        }
+    }
+
+    private static List<ApplicationConfig> without(List<ApplicationConfig> these, List<ApplicationConfig> others) {
+        Set<String> targets = others.stream().map(ApplicationTarget::of).collect(Collectors.toSet());
+        return these.stream()
+                .filter(one -> !targets.contains(ApplicationTarget.of(one)))
+                .toList();
+    }
+
+    @Override
+    public DeployProgress progress() {
+        return progress;
+    }
+
+    @Override
+    public HoldMode mode() {
+        return HoldMode.SWITCH;
+    }
+
+    @Override
+    public Overlay.Extras extras() {
+        // With the version that serves, so that it has no influence on the roll-out yet.
+        List<ApplicationConfig> standby = fresh.stream()
+                .map(one -> one.as(before.current().versionOrNone(), 0, one.options()))
+                .toList();
+        return switch (phase) {
+            case CHECKING -> new Overlay.Extras(List.of(), fresh, Optional.empty());
+            case TRYING -> new Overlay.Extras(standby, List.of(), Optional.empty());
+            case SWITCHING, DRAINING -> new Overlay.Extras(List.of(), leaving, Optional.empty());
+        };
+    }
+
+    @Override
+    public void step(long nowNanos) {
+        if (phase == Phase.CHECKING || phase == Phase.TRYING) {
+            if (progress.isAbandoned(nowNanos)) {
+                fail("the deploy was interrupted");
+                return;
+            }
+            if (!defined.equals(host.defined().get(name))) {
+                fail("the definition of " + name + " was edited during the deploy");
+                return;
+            }
+        }
+        FleetUsage usage = host.usage(name);
+        switch (phase) {
+            case CHECKING -> check(usage, nowNanos);
+            case TRYING -> tryTarget(usage, nowNanos);
+            case SWITCHING -> confirm(usage, nowNanos);
+            case DRAINING -> drain(usage, nowNanos);
+        }
+    }
+
+    private void check(FleetUsage usage, long nowNanos) {
+        if (kind == Kind.DECIDED) {
+            commit(usage, nowNanos);
+        } else if (health.hasPassed(coming, nowNanos)) {
+            next(Phase.TRYING, nowNanos);
+        } else if (progress.hasTaken(request.timeout(), nowNanos)) {
+            fail(Release.label(coming) + " is not healthy after "
+                    + request.timeout().toSeconds() + " s (" + health.reason() + ")");
+        } else {
+            progress.waitsFor(health.reason());
+        }
+    }
+
+    private void tryTarget(FleetUsage usage, long nowNanos) {
+        List<String> failing = lacking(usage, fresh, OfEndpoint::works);
+        if (usage.isComplete() && failing.isEmpty()) {
+            commit(usage, nowNanos);
+        } else if (progress.hasTaken(ANSWER, nowNanos)) {
+            fail(
+                    usage.isComplete()
+                            ? Release.label(fresh) + " is healthy here, but not for " + String.join(", ", failing)
+                                    + ": open it in the firewall, or look at scrimp status there"
+                            : DeployProgress.silence(usage));
+        } else {
+            progress.waitsFor("the load balancers try it");
+        }
+    }
+
+    private void commit(FleetUsage usage, long nowNanos) {
+        boolean isCanary = request.canary().isPresent();
+        boolean announced = before.canary().map(DeployRecord.Canary::release).equals(Optional.of(wanted));
+        if (kind != Kind.DECIDED && !announced) {
+            String version = VersionChoice.choose(
+                    name,
+                    wanted.version(),
+                    Optional.of(before.current().version()).filter(unused -> isCanary),
+                    usage);
+            if (!version.equals(wanted.version())) {
+                progress.say("its version is called " + version
+                        + request.version()
+                                .map(named -> ", because " + named + " was used before")
+                                .orElse(""));
+            }
+            wanted = wanted.withVersion(version);
+        }
+        DeployRecord after = isCanary
+                ? before.withCanary(wanted, request.canary().getAsInt())
+                : before.withOnly(wanted, kind == Kind.ROLL_BACK);
+        leaving = without(before.endpoints(defined), after.endpoints(defined));
+        saved = records.put(name, after);
+        next(Phase.SWITCHING, nowNanos);
+    }
+
+    private void confirm(FleetUsage usage, long nowNanos) {
+        List<String> behind =
+                lacking(usage, coming, one -> one.role() == EndpointRole.SERVING || one.role() == EndpointRole.WAITING);
+        boolean switched = usage.isComplete()
+                && behind.isEmpty()
+                && usage.endpoints().filter(among(leaving)).allMatch(one -> one.role() == EndpointRole.WITHDRAWN);
+        boolean waits = usage.endpoints().filter(among(coming)).anyMatch(one -> one.role() == EndpointRole.WAITING);
+        // A decision of the load balancers holds anyway, and would be taken again after a restart.
+        boolean decided = kind == Kind.DECIDED;
+        Optional<String> unsaved = decided ? Optional.empty() : saved.getNow(Optional.empty());
+        if (unsaved.isPresent()) {
+            revert(unsaved.get());
+        } else if (switched && saved.isDone() && (!waits || progress.hasTaken(TAKE_OVER, nowNanos))) {
+            progress.warnOfUnreachable(usage);
+            if (waits) {
+                progress.warn(
+                        "this version waits while other machines serve one that is not compatible; deploy it there too, or run scrimp promote "
+                                + name + " at a load balancer");
+            }
+            if (!leaving.isEmpty()) {
+                progress.say("switched; waiting for the requests in flight to " + Release.label(leaving));
+            }
+            next(Phase.DRAINING, nowNanos);
+        } else if (progress.hasTaken(ANSWER, nowNanos) && decided) {
+            next(Phase.DRAINING, nowNanos);
+        } else if (progress.hasTaken(ANSWER, nowNanos)) {
+            revert(
+                    !saved.isDone()
+                            ? "the disk does not respond"
+                            : usage.isComplete()
+                                    ? "the load balancers have not taken the new endpoint: look at scrimp status"
+                                    : DeployProgress.silence(usage));
+        } else {
+            progress.waitsFor("the load balancers switch");
+        }
+    }
+
+    private void drain(FleetUsage usage, long nowNanos) {
+        int requests = usage.requests(among(leaving));
+        int streams = usage.streams(among(leaving));
+        boolean drained = usage.isComplete() && requests == 0 && (streams == 0 || !request.awaitsStreams());
+        if (!drained && !progress.hasTaken(request.drainTimeout(), nowNanos)) {
+            progress.waitsFor(
+                    requests > 0
+                            ? DeployProgress.requests(requests) + " in flight"
+                            : DeployProgress.streams(streams) + " open");
+            return;
+        }
+        String old = Release.label(leaving);
+        if (!usage.isComplete() && !leaving.isEmpty()) {
+            progress.warn(DeployProgress.silence(usage) + ", so requests to " + old + " may still be in flight");
+        }
+        if (requests > 0) {
+            progress.warn(DeployProgress.requests(requests) + " to " + old + " still in flight after "
+                    + request.drainTimeout().toSeconds() + " s");
+        }
+        if (streams > 0) {
+            progress.say(DeployProgress.streams(streams) + " to " + old + " still open, until you stop it");
+        }
+        String target = Release.label(coming)
+                + wanted.versionOrNone()
+                        .map(version -> " (version " + version + ")")
+                        .orElse("");
+        progress.end(
+                State.DONE,
+                request.canary().isPresent()
+                        ? target + " gets " + request.canary().getAsInt() + " % of the clients of " + name
+                                + "; keep both running until scrimp promote " + name + " or scrimp rollback " + name
+                        : name + " is at " + target
+                                + (leaving.isEmpty()
+                                        ? ", as before; there is nothing to stop"
+                                        : " now; you may stop " + old));
+    }
+
+    /** The load balancers at which one of these endpoints is missing, or not as it should be. */
+    private List<String> lacking(FleetUsage usage, List<ApplicationConfig> endpoints, Predicate<OfEndpoint> expected) {
+        return endpoints.stream()
+                .flatMap(endpoint -> usage.lacking(among(List.of(endpoint)).and(expected)).stream())
+                .distinct()
+                .toList();
+    }
+
+    private Predicate<OfEndpoint> among(List<ApplicationConfig> endpoints) {
+        Set<String> names = endpoints.stream()
+                .flatMap(one -> host.resolved(one).stream())
+                .map(Application::endpointName)
+                .collect(Collectors.toSet());
+        return reported -> names.contains(reported.name());
+    }
+
+    private void next(Phase next, long nowNanos) {
+        phase = next;
+        progress.next(State.WORKING, nowNanos);
+    }
+
+    private void revert(String why) {
+        var unused = records.put(name, before);
+        fail(why);
+    }
+
+    private void fail(String why) {
+        progress.end(State.FAILED, why + "; " + name + " stays at " + Release.label(before.endpoints(defined)));
+    }
+}

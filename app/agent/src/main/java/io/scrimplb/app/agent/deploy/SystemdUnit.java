@@ -1,0 +1,70 @@
+package io.scrimplb.app.agent.deploy;
+
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.program.Program;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+
+/** A service of systemd, by {@code systemctl}. Thread-safe. */
+public final class SystemdUnit implements Service {
+    /** More than the 90 s after which systemd gives up by default. */
+    private static final Duration LIMIT = Duration.ofSeconds(100);
+
+    /** The exit codes of {@code is-active} for a unit that is not active, or not known. */
+    private static final Pattern INACTIVE = Pattern.compile("' exited with status [34]\\b");
+
+    private static final Pattern DENIED = Pattern.compile("(?i)access denied|authentication required");
+
+    private final String unit;
+
+    public SystemdUnit(String unit) {
+        this.unit = unit;
+    }
+
+    @Override
+    public String name() {
+        return unit;
+    }
+
+    @Override
+    public CompletableFuture<?> start() {
+        return Worker.callOnce("systemctl", () -> run("start"));
+    }
+
+    @Override
+    public CompletableFuture<?> stop() {
+        return Worker.callOnce("systemctl", () -> run("stop"));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> isRunning() {
+        return Worker.callOnce("systemctl", () -> {
+            try {
+                run("is-active");
+                return true;
+            } catch (IOException e) {
+                if (INACTIVE.matcher(String.valueOf(e.getMessage())).find()) {
+                    return false;
+                }
+                throw e;
+            }
+        });
+    }
+
+    private String run(String verb) throws IOException {
+        try {
+            return Program.run(List.of("systemctl", verb, unit, "--no-ask-password"), LIMIT);
+        } catch (IOException e) {
+            if (DENIED.matcher(String.valueOf(e.getMessage())).find()) {
+                throw new IOException(
+                        "the user " + System.getProperty("user.name") + " may not " + verb + " " + unit
+                                + "; allow that with a rule of polkit, as the page \"Scale to zero\" shows",
+                        e);
+            }
+            throw e;
+        }
+    }
+}

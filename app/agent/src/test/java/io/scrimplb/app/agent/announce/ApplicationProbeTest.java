@@ -1,0 +1,67 @@
+package io.scrimplb.app.agent.announce;
+
+import static io.scrimplb.app.routing.registry.TestCluster.reachedAt;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.process.ManualWorker;
+import io.scrimplb.membership.Application;
+import io.scrimplb.testing.RefusingAddress;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+
+final class ApplicationProbeTest {
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void anApplicationThatRetreatsToLoopbackIsFollowed() throws IOException {
+        int port = RefusingAddress.portForLater();
+        Application blog = reachedAt(port, "blog");
+        InetSocketAddress outer = new InetSocketAddress("127.0.0.5", port);
+        InetSocketAddress loopback = new InetSocketAddress("127.0.0.1", port);
+        Map<Application, InetSocketAddress> located = new HashMap<>();
+        ManualWorker worker = new ManualWorker();
+        try (ApplicationProbe probe = new ApplicationProbe(asked -> List.of(outer, loopback), located::putAll, worker);
+                ServerSocketChannel second = ServerSocketChannel.open()) {
+            try (ServerSocketChannel first = ServerSocketChannel.open()) {
+                first.bind(outer);
+                probe.check(List.of(blog), true);
+                worker.advance(Duration.ofSeconds(3));
+                assertThat(located).containsEntry(blog, outer);
+            }
+            second.bind(loopback);
+            worker.advance(Duration.ofSeconds(3));
+
+            assertThat(located).containsEntry(blog, loopback);
+        }
+    }
+
+    @Test
+    void anApplicationThatStartsLaterIsFoundWhereItListensAndSeesOneConnection() throws IOException {
+        int port = RefusingAddress.portForLater();
+        Application blog = reachedAt(port, "blog");
+        InetSocketAddress loopback = new InetSocketAddress("127.0.0.1", port);
+        Map<Application, InetSocketAddress> located = new HashMap<>();
+        ManualWorker worker = new ManualWorker();
+        try (ApplicationProbe probe = new ApplicationProbe(
+                        asked -> List.of(new InetSocketAddress("127.0.0.5", port), loopback), located::putAll, worker);
+                ServerSocketChannel application = ServerSocketChannel.open()) {
+            probe.check(List.of(blog), false);
+            worker.runDue();
+            application.bind(loopback);
+
+            worker.advance(Duration.ofMinutes(1));
+
+            assertThat(located).containsExactly(Map.entry(blog, loopback));
+            application.accept().close();
+            application.configureBlocking(false);
+            assertThat(application.accept()).isNull();
+        }
+    }
+}

@@ -1,0 +1,215 @@
+package io.scrimplb.app.core.admin;
+
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.QueryStringDecoder;
+import io.scrimplb.membership.Claims;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Decides about a request when its head has arrived: who sends it, what it asks for, and whether that is allowed. */
+final class AdminHandler {
+    /** In a query. Further ones are ignored. */
+    private static final int MAX_PARAMETERS = 64;
+
+    /** Of the headers that resources read. A longer one is ignored. */
+    private static final int MAX_HEADER_CHARS = 1_000;
+
+    /** No public resource has parameters. */
+    private static final URI NO_QUERY = URI.create("/");
+
+    private static final String READINESS = "/readyz";
+
+    /** Longest body that a client may send without a token: enough for a login. */
+    static final int MAX_PUBLIC_BODY_BYTES = 2 * 1024;
+
+    private final Authentication authentication;
+    private final @Nullable HostGuard hostGuard;
+    private final ResourceTable table;
+    private final Supplier<Optional<Path>> socket;
+    private final boolean published;
+
+    /**
+     * @param hostGuard null to allow any host name
+     * @param socket the Unix socket of this process, while it has one
+     * @param published whether it serves the domain of the console, where every request comes through the proxy, from anywhere
+     */
+    AdminHandler(
+            Authentication authentication,
+            @Nullable HostGuard hostGuard,
+            ResourceTable table,
+            Supplier<Optional<Path>> socket,
+            boolean published) {
+        this.socket = socket;
+        this.published = published;
+        this.authentication = authentication;
+        this.hostGuard = hostGuard;
+        this.table = table;
+    }
+
+    /**
+     * A request that is allowed.
+     *
+     * @param maxBodyBytes 0 if the body is not needed, and can be dropped
+     * @param answer called on the event loop with the body when the whole request has arrived
+     */
+    record Admission(int maxBodyBytes, Function<byte[], HandlerResult> answer) {
+        boolean takesBody() {
+            return maxBodyBytes > 0;
+        }
+
+        void checkLength(long bytes) throws RequestRefusedException {
+            if (takesBody() && bytes > maxBodyBytes) {
+                throw new RequestRefusedException(413, "the body is longer than " + maxBodyBytes + " bytes");
+            }
+        }
+    }
+
+    /** Called on the event loop. */
+    Admission admit(HttpRequest request, InetAddress client) throws RequestRefusedException {
+        if (!published && ForwardingGuard.isFromLoadBalancer(request.headers())) {
+            throw new RequestRefusedException(403, "an admin address cannot be the endpoint of an application");
+        }
+        if (hostGuard != null && !hostGuard.admits(request.headers().getAll(HttpHeaderNames.HOST))) {
+            throw new RequestRefusedException(
+                    403, "this host name is not allowed for the admin address; use its configured name or IP address");
+        }
+        URI target = target(request);
+        // Not decoded, because the decoded path may contain line breaks.
+        String path = target.getRawPath() == null ? "" : target.getRawPath();
+        boolean reads =
+                request.method().equals(HttpMethod.GET) || request.method().equals(HttpMethod.HEAD);
+        if (reads ? !OriginGuard.admitsRead(request.headers()) : !OriginGuard.admits(request.headers())) {
+            throw new RequestRefusedException(403, "web pages of other sites cannot use the admin address");
+        }
+        Optional<ResourceTable.Match> match = table.find(request.method().name(), path);
+        boolean forwarded = published || ForwardingGuard.isForwarded(request.headers());
+        // A health check on this machine needs no token, so none has to be sent to whoever listens at the port.
+        boolean localCheck = reads && path.equals(READINESS) && client.isLoopbackAddress() && !forwarded;
+        boolean everybody =
+                localCheck || (match.isPresent() && match.get().page().access() == Access.PUBLIC);
+        Caller caller = !everybody
+                ? identify(request, client, forwarded)
+                : reads && path.equals(Resource.SESSION)
+                        ? identifyIfPossible(request, client, forwarded)
+                        : stranger(client);
+        // Only now, so that strangers do not learn what there is.
+        ResourceTable.Page page = match.orElseThrow(() -> table.notFound(path)).page();
+        if (!reads && caller.isAnyLocalUser()) {
+            throw changeWithoutToken();
+        }
+        if (!everybody && !caller.access().allows(page.access(), reads)) {
+            throw new RequestRefusedException(
+                    403,
+                    "this needs the role " + page.access().role() + ", and the token of " + caller.name()
+                            + " has the role " + caller.access().role());
+        }
+        // The head may be large, so nothing keeps it.
+        String method = request.method().name();
+        Optional<String> ifMatch = Optional.ofNullable(request.headers().get(HttpHeaderNames.IF_MATCH));
+        Map<String, String> headers = headers(request, path);
+        URI query = everybody ? NO_QUERY : target;
+        return new Admission(
+                reads ? 0 : everybody ? MAX_PUBLIC_BODY_BYTES : AdminConnection.MAX_BODY_BYTES,
+                body -> page.responder()
+                        .answer(new AdminRequest(
+                                method,
+                                path,
+                                match.get().variables(),
+                                parameters(query),
+                                ifMatch,
+                                body,
+                                client,
+                                caller,
+                                headers)));
+    }
+
+    /** Names the socket, so that a command which has looked in another state directory can repeat its request there. */
+    private RequestRefusedException changeWithoutToken() {
+        Optional<Path> path = socket.get();
+        Reply refusal = Reply.text(
+                        401,
+                        "a change needs a token or the Unix socket; "
+                                + path.map(own -> "connect to " + own + " as the user of the process or as root, or ")
+                                        .orElse("")
+                                + "send a token of 'scrimp token create' or the admin-token (Authorization: Bearer …)")
+                .with("WWW-Authenticate", Authentication.CHALLENGE);
+        return new RequestRefusedException(path.map(own ->
+                        refusal.with(AdminSocket.HEADER, URLEncoder.encode(own.toString(), StandardCharsets.UTF_8)))
+                .orElse(refusal));
+    }
+
+    private Caller identify(HttpRequest request, InetAddress client, boolean forwarded) throws RequestRefusedException {
+        Caller caller = authentication.identify(request.headers().getAll(HttpHeaderNames.AUTHORIZATION), client);
+        if (forwarded && (caller.isAnyLocalUser() || caller.isAtSocket())) {
+            throw new RequestRefusedException(
+                    403, "a proxy has forwarded this request, so it needs a token; set admin-token and send it");
+        }
+        return caller;
+    }
+
+    private Caller identifyIfPossible(HttpRequest request, InetAddress client, boolean forwarded) {
+        try {
+            return identify(request, client, forwarded);
+        } catch (RequestRefusedException unknown) {
+            return stranger(client);
+        }
+    }
+
+    /** Workers are shared out by name. On the internet, one stranger must not keep the others from the login. */
+    private Caller stranger(InetAddress client) {
+        return published
+                ? new Caller(
+                        "anybody at " + ConnectionLimits.source(new InetSocketAddress(client, 0)),
+                        Access.PUBLIC,
+                        Claims.UNLIMITED)
+                : Caller.ANYBODY;
+    }
+
+    private Map<String, String> headers(HttpRequest request, String path) {
+        Map<String, String> headers = new HashMap<>();
+        if (published && path.equals(Resource.LOGIN)) {
+            // A login says in headers of its choice who the user is.
+            request.headers()
+                    .forEach(line -> headers.merge(
+                            line.getKey().toLowerCase(Locale.ROOT), line.getValue(), (one, more) -> one + "," + more));
+            return headers;
+        }
+        for (String name : List.of("accept", "accept-encoding", "last-event-id")) {
+            String value = request.headers().get(name);
+            if (value != null && value.length() <= MAX_HEADER_CHARS) {
+                headers.put(name, value);
+            }
+        }
+        return headers;
+    }
+
+    private static URI target(HttpRequest request) throws RequestRefusedException {
+        try {
+            return new URI(request.uri());
+        } catch (URISyntaxException bad) {
+            throw new RequestRefusedException(400, "the path is not valid");
+        }
+    }
+
+    private static Map<String, List<String>> parameters(URI target) {
+        String query = target.getRawQuery();
+        return query == null
+                ? Map.of()
+                : new QueryStringDecoder(query, StandardCharsets.UTF_8, false, MAX_PARAMETERS, true).parameters();
+    }
+}

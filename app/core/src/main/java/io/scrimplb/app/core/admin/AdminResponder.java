@@ -1,0 +1,226 @@
+package io.scrimplb.app.core.admin;
+
+import io.netty.handler.codec.http.DefaultHttpRequest;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpVersion;
+import io.scrimplb.app.core.admin.AdminHandler.Admission;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.proxy.filter.RequestInfo;
+import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.http.HttpHeader;
+import java.io.ByteArrayOutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves the resources of the admin address inside the proxy, for the domain of the console. There every client needs a token of the API,
+ * wherever it is. It shares no connection, thread or count of wrong tokens with the admin address, and never connects to it. Thread-safe.
+ */
+public final class AdminResponder implements Responder, AutoCloseable {
+    /** Requests that wait for the check of their token, which takes microseconds. Further ones get 503. */
+    static final int MAX_WAITING = 512;
+
+    /** The objects of one header line, besides its characters. */
+    private static final long HEADER_BYTES = 160;
+
+    private final Worker worker = Worker.named("console");
+    private final Worker pages = Worker.named("console-pages");
+    private final ResourceWorkers resourceWorkers = new ResourceWorkers();
+    private final AtomicInteger waiting = new AtomicInteger();
+
+    // Only for the worker.
+    private final AdminHandler handler;
+    private final ConnectionSlots<Exchange> streams =
+            new ConnectionSlots<>(ConnectionLimits.MAX_STREAMING, ConnectionLimits.MAX_STREAMING_PER_SOURCE);
+
+    public AdminResponder(AdminSources sources, ApiTokens tokens) {
+        var authentication = new Authentication(
+                null, Caller.ANYBODY, tokens, new FailedLoginLimiter(pages, System::nanoTime), InstantSource.system());
+        var table = new ResourceTable(new BuiltInPages(sources, pages, resourceWorkers).all());
+        this.handler = new AdminHandler(authentication, null, table, Optional::empty, true);
+    }
+
+    @Override
+    public void respond(Call call) {
+        new Exchange(call).start(call);
+    }
+
+    @Override
+    public void close() {
+        worker.close();
+        pages.close();
+        resourceWorkers.close();
+    }
+
+    /** One request. Its steps alternate between the event loop of the proxy and the worker. */
+    private final class Exchange {
+        private final InetAddress client;
+        private final long headBytes;
+        private final ByteArrayOutputStream body = new ByteArrayOutputStream(0);
+
+        /** Null after the close. The call has the head, which then counts in no budget, however long this waits in a queue. */
+        private volatile @Nullable Call open;
+
+        Exchange(Call call) {
+            this.client = call.request().client();
+            this.headBytes = call.request().headers().stream()
+                            .mapToLong(one -> HEADER_BYTES
+                                    + one.name().length()
+                                    + one.value().length())
+                            .sum()
+                    + 4L * call.request().target().length();
+            this.open = call;
+        }
+
+        /** Called on the event loop. */
+        void start(Call call) {
+            call.holdMemory(headBytes);
+            call.onClose(() -> open = null);
+            onWorker(call, this::admit);
+        }
+
+        private void onWorker(Call call, Runnable step) {
+            if (waiting.incrementAndGet() > MAX_WAITING) {
+                waiting.decrementAndGet();
+                send(call, Reply.BUSY);
+                return;
+            }
+            worker.execute(() -> {
+                waiting.decrementAndGet();
+                step.run();
+            });
+        }
+
+        /** @return false if the call or the proxy is closed */
+        private boolean onLoop(Consumer<Call> step) {
+            Call call = open;
+            if (call == null) {
+                return false;
+            }
+            try {
+                call.execute(() -> step.accept(call));
+                return true;
+            } catch (RejectedExecutionException closed) {
+                return false;
+            }
+        }
+
+        private void admit() {
+            Call admitted = open;
+            if (admitted == null) {
+                return;
+            }
+            try {
+                Admission admission = handler.admit(head(admitted.request()), client);
+                if (admission.takesBody()) {
+                    onLoop(call -> read(call, admission));
+                } else {
+                    answer(admission);
+                }
+            } catch (RequestRefusedException refusal) {
+                onLoop(call -> send(call, refusal.reply()));
+            }
+        }
+
+        private HttpRequest head(RequestInfo request) throws RequestRefusedException {
+            try {
+                var head = new DefaultHttpRequest(
+                        HttpVersion.HTTP_1_1, HttpMethod.valueOf(request.method()), request.target());
+                request.headers().forEach(header -> head.headers().add(header.name(), header.value()));
+                return head;
+            } catch (IllegalArgumentException e) {
+                throw new RequestRefusedException(400, "the request is not valid");
+            }
+        }
+
+        private void read(Call call, Admission admission) {
+            call.read(part -> {
+                if (!part.hasRemaining()) {
+                    onWorker(call, () -> answer(admission));
+                    return;
+                }
+                try {
+                    admission.checkLength((long) body.size() + part.remaining());
+                    byte[] bytes = new byte[part.remaining()];
+                    part.get(bytes);
+                    body.writeBytes(bytes);
+                    call.holdMemory(headBytes + 2L * body.size());
+                    read(call, admission);
+                } catch (RequestRefusedException tooLong) {
+                    send(call, tooLong.reply());
+                }
+            });
+        }
+
+        private void answer(Admission admission) {
+            HandlerResult result = admission.answer().apply(body.toByteArray());
+            if (result instanceof Reply reply) {
+                onLoop(call -> send(call, reply));
+            } else if (!((HandlerResult.Later) result).request(reply -> onLoop(call -> send(call, reply)))) {
+                onLoop(call -> send(call, Reply.BUSY));
+            }
+        }
+
+        private void send(Call call, Reply reply) {
+            Map<String, String> headers = new HashMap<>(AdminConnection.SECURITY_HEADERS);
+            headers.put("Content-Type", reply.contentType());
+            headers.put("Cache-Control", "no-store");
+            // A page that has opened the console could lead that window to one login after the other, until the user
+            // may have no more.
+            headers.put("Cross-Origin-Opener-Policy", "same-origin");
+            headers.putAll(reply.headers());
+            Consumer<Reply.ResponseStream> stream = reply.stream();
+            call.sendHead(
+                    reply.status(),
+                    headers.entrySet().stream()
+                            .map(one -> new HttpHeader(one.getKey(), one.getValue()))
+                            .toList(),
+                    stream == null ? reply.body().length : -1);
+            if (stream == null) {
+                call.holdMemory(headBytes + reply.body().length);
+                write(call, reply.body(), 0);
+            } else {
+                begin(call, stream);
+            }
+        }
+
+        private void write(Call call, byte[] bytes, int from) {
+            int length = Math.min(bytes.length - from, AdminConnection.PIECE_BYTES);
+            call.write(ByteBuffer.wrap(bytes, from, length));
+            if (from + length < bytes.length) {
+                call.whenWritable(() -> write(call, bytes, from + length));
+            }
+        }
+
+        /** A stream has the same limits as at the admin address. */
+        private void begin(Call call, Consumer<Reply.ResponseStream> stream) {
+            Object source = ConnectionLimits.source(new InetSocketAddress(client, 0));
+
+            Worker.Scheduled end = worker.after(AdminConnection.STREAM, () -> onLoop(Call::end));
+            worker.execute(() -> streams.enter(source, this).ifPresent(oldest -> oldest.onLoop(Call::end)));
+            call.onClose(() -> {
+                open = null;
+                end.cancel();
+                worker.execute(() -> streams.leave(source, this));
+            });
+            worker.execute(() -> stream.accept(text -> onLoop(same -> {
+                if (call.isWritable()) {
+                    call.write(StandardCharsets.UTF_8.encode(text));
+                } else {
+                    call.end();
+                }
+            })));
+        }
+    }
+}

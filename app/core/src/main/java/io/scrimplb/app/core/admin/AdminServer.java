@@ -1,0 +1,256 @@
+package io.scrimplb.app.core.admin;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.FixedRecvByteBufAllocator;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.handler.codec.http.HttpDecoderConfig;
+import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.flow.FlowControlHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.proxy.transport.FailFastLoops;
+import java.io.IOException;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The admin address of a load balancer or a backend, and its Unix socket. It has an event loop of its own, which also answers health checks.
+ * Metrics and status are made on other threads. Thread-safe.
+ */
+public final class AdminServer implements AutoCloseable {
+    /** One for metrics and one for the status. They end when there are no requests. */
+    private static final int WORKERS = 2;
+
+    private static final long WORKER_IDLE_SECONDS = 30;
+    /**
+     * Connections that the kernel keeps until they are accepted. More than are ever open, so that a burst loses none.
+     */
+    private static final int BACKLOG = 1024;
+
+    private static final int READ_BYTES = 2 * 1024;
+    private static final long CLOSE_WAIT_SECONDS = 2;
+
+    private final EventLoopGroup loop =
+            new FailFastLoops(1, new DefaultThreadFactory("scrimp-admin", true), NioIoHandler.newFactory());
+    private final ThreadPoolExecutor workers = workers();
+    private final ResourceWorkers resourceWorkers = new ResourceWorkers();
+    private final ResourceTable table;
+    private final List<Channel> channels = new CopyOnWriteArrayList<>();
+    private volatile @Nullable InetSocketAddress address;
+    private volatile Optional<Path> unixSocket = Optional.empty();
+    private volatile AdminPorts.@Nullable Mark mark;
+
+    /** Listens nowhere yet. */
+    public AdminServer(AdminSources sources) {
+        this.table = new ResourceTable(new BuiltInPages(sources, workers, resourceWorkers).all());
+    }
+
+    /** A server that listens at a TCP address. See {@link #listen(AdminSettings)}. */
+    public static AdminServer start(AdminSettings settings, AdminSources sources) throws StartException {
+        AdminServer server = new AdminServer(sources);
+        try {
+            server.listen(settings);
+            return server;
+        } catch (StartException e) {
+            server.close();
+            throw e;
+        }
+    }
+
+    /**
+     * Opens the admin address.
+     *
+     * @throws StartException if it is not a loopback address and there is no token, or if it cannot be bound
+     */
+    public void listen(AdminSettings settings) throws StartException {
+        InetSocketAddress address = settings.address();
+        InetAddress host = address.getAddress();
+        String shown = address.getHostString() + ":" + address.getPort();
+        if (host == null) {
+            throw new StartException(
+                    StartException.Kind.CONFIGURATION,
+                    "admin-address " + shown + ": the name cannot be resolved; give an address of this machine, such as"
+                            + " 127.0.0.1, or \"off\"");
+        }
+        String token = settings.token();
+        if (token != null && token.isBlank()) {
+            token = null;
+        }
+        if (!host.isLoopbackAddress() && token == null) {
+            throw new StartException(
+                    StartException.Kind.CONFIGURATION,
+                    "admin-address " + shown + " can be reached from outside; set admin-token, or use 127.0.0.1");
+        }
+        HostGuard guard = host.isLoopbackAddress() ? new HostGuard(address.getHostString()) : null;
+        // Marked first, so that no proxy connects in between. Nobody can know a port that the system chooses.
+        AdminPorts.Mark early = address.getPort() == 0 ? null : AdminPorts.Mark.of(address.getPort());
+        ServerBootstrap bootstrap =
+                bootstrap(token, Caller.LOCAL, settings.tokens(), guard).channel(NioServerSocketChannel.class);
+        if (early != null) {
+            early.awaitSeen();
+        }
+        ChannelFuture bound = bind(bootstrap, address);
+        if (!bound.isSuccess()) {
+            if (early != null) {
+                early.close();
+            }
+            String reason = String.valueOf(bound.cause().getMessage());
+            throw new StartException(
+                    StartException.Kind.PORT,
+                    bound.cause() instanceof BindException
+                            ? "admin-address " + shown + " cannot be bound: " + reason
+                                    + "; choose another one, or \"off\""
+                            : "admin-address " + shown + " cannot be opened: " + reason);
+        }
+        InetSocketAddress local = (InetSocketAddress) bound.channel().localAddress();
+        this.address = local;
+        mark = early == null ? AdminPorts.Mark.of(local.getPort()) : early;
+    }
+
+    /** Opens a Unix socket. Whoever can reach it is an operator, so its directory must be private. */
+    public void listen(Path socket) throws IOException {
+        ServerBootstrap bootstrap =
+                bootstrap(null, Caller.SOCKET, List::of, null).channel(NioServerDomainSocketChannel.class);
+        AdminSocket.withShortPath(socket, path -> {
+            ChannelFuture bound = bind(bootstrap, UnixDomainSocketAddress.of(path));
+            if (!bound.isSuccess()) {
+                throw new IOException(bound.cause().getMessage(), bound.cause());
+            }
+        });
+        unixSocket = Optional.of(socket);
+    }
+
+    /** Each address has its own limits, so that clients of one cannot push out those of the other. */
+    private ServerBootstrap bootstrap(
+            @Nullable String token, Caller withoutToken, ApiTokens tokens, @Nullable HostGuard guard) {
+        Authentication authentication = new Authentication(
+                token, withoutToken, tokens, new FailedLoginLimiter(workers, System::nanoTime), InstantSource.system());
+        return new ServerBootstrap()
+                .group(loop)
+                .option(ChannelOption.SO_BACKLOG, BACKLOG)
+                // Pooled memory would never be returned, and there are only a few requests a minute.
+                .childOption(ChannelOption.ALLOCATOR, UnpooledByteBufAllocator.DEFAULT)
+                .childOption(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(READ_BYTES))
+                .childHandler(
+                        new AdminPipeline(new AdminHandler(authentication, guard, table, () -> unixSocket, false)));
+    }
+
+    private ChannelFuture bind(ServerBootstrap bootstrap, SocketAddress at) {
+        ChannelFuture bound = bootstrap.bind(at).awaitUninterruptibly();
+        if (bound.isSuccess()) {
+            // After Netty's acceptor, which pauses after a failure.
+            bound.channel().pipeline().addLast(new AcceptFailures());
+            channels.add(bound.channel());
+        }
+        return bound;
+    }
+
+    private static ThreadPoolExecutor workers() {
+        ThreadPoolExecutor workers = new ThreadPoolExecutor(
+                WORKERS,
+                WORKERS,
+                WORKER_IDLE_SECONDS,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                new DefaultThreadFactory("scrimp-admin-work", true));
+        workers.allowCoreThreadTimeOut(true);
+        return workers;
+    }
+
+    /** The bound TCP address, with the real port if the configured one was 0. There must be one. */
+    public InetSocketAddress address() {
+        return Objects.requireNonNull(address);
+    }
+
+    /** Runs tasks on the event loop, to monitor whether it is stuck. */
+    public Executor thread() {
+        return loop.next();
+    }
+
+    /** Closes the address and all its connections. Idempotent. */
+    @Override
+    public void close() {
+        channels.forEach(channel -> channel.close().awaitUninterruptibly(CLOSE_WAIT_SECONDS, TimeUnit.SECONDS));
+        workers.shutdownNow();
+        resourceWorkers.close();
+        loop.shutdownGracefully(0, CLOSE_WAIT_SECONDS, TimeUnit.SECONDS)
+                .awaitUninterruptibly(CLOSE_WAIT_SECONDS, TimeUnit.SECONDS);
+        AdminPorts.Mark own = mark;
+        if (own != null) {
+            own.close();
+        }
+    }
+
+    /** Logs that connections cannot be accepted, once a minute at most. The socket itself tries again after a second. */
+    static final class AcceptFailures extends ChannelInboundHandlerAdapter {
+        private static final Logger LOG = LoggerFactory.getLogger(AcceptFailures.class);
+        private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+        private long loggedNanos = System.nanoTime() - QUIET_NANOS;
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+            long now = System.nanoTime();
+            if (now - loggedNanos >= QUIET_NANOS) {
+                loggedNanos = now;
+                LOG.warn(
+                        "admin address {} cannot accept connections: {}; raise the limit of open files (ulimit -n)",
+                        ctx.channel().localAddress(),
+                        cause.getMessage());
+            }
+        }
+    }
+
+    /** Sets up the Netty handlers of each new connection. */
+    static final class AdminPipeline extends ChannelInitializer<Channel> {
+        private static final int MAX_REQUEST_LINE_BYTES = 4 * 1024;
+        /** Room for a token of 4,096 characters with up to 3 bytes each, and for other headers. */
+        private static final int MAX_HEADER_BYTES = 16 * 1024;
+
+        private final AdminHandler handler;
+        private final ConnectionLimits limits = new ConnectionLimits();
+
+        AdminPipeline(AdminHandler handler) {
+            this.handler = handler;
+        }
+
+        @Override
+        protected void initChannel(Channel channel) {
+            HttpDecoderConfig bounds = new HttpDecoderConfig()
+                    .setMaxInitialLineLength(MAX_REQUEST_LINE_BYTES)
+                    .setMaxHeaderSize(MAX_HEADER_BYTES);
+            channel.pipeline()
+                    .addLast(
+                            new HttpServerCodec(bounds),
+                            // Holds back further requests while one is being answered.
+                            new FlowControlHandler(),
+                            new AdminConnection(channel, handler, limits));
+        }
+    }
+}

@@ -1,0 +1,27 @@
+package io.scrimplb.app.core.admin;
+
+import java.net.InetSocketAddress;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The configuration of the admin address.
+ *
+ * @param address with port 0, the system chooses the port
+ * @param token allows clients everything, if they send it as {@code Authorization: Bearer}. May only be null for a loopback
+ *     address
+ * @param tokens that are also accepted
+ */
+public record AdminSettings(
+        InetSocketAddress address, @Nullable String token, ApiTokens tokens) {
+
+    /** Without a cluster secret. */
+    public AdminSettings(InetSocketAddress address, @Nullable String token) {
+        this(address, token, List::of);
+    }
+
+    @Override
+    public String toString() {
+        return "AdminSettings[address=" + address + ", token=" + (token == null ? "none" : "***") + "]";
+    }
+}

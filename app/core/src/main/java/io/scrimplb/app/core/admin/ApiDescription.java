@@ -1,0 +1,102 @@
+package io.scrimplb.app.core.admin;
+
+import com.fasterxml.jackson.core.JsonPointer;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
+import io.scrimplb.app.core.admin.ResourceTable.Page;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The description of the API for programs (OpenAPI 3.1). Paths, methods and roles are those that this process has. What
+ * they mean is in YAML files in the directory {@code openapi} beside this class. A file has the name of a resource that it
+ * describes: {@code config.yaml} is used if there is {@code /api/v1/config}. It may describe others, too. Thread-safe.
+ */
+final class ApiDescription {
+    static final String PATH = "/api/v1/openapi.json";
+
+    /** The file with what belongs to no group. */
+    private static final String COMMON = "admin";
+
+    private static final Pattern GROUP = Pattern.compile("/api/v1/([a-z-]+).*");
+
+    private final List<Page> pages;
+    /** Made when the first client asks for it. */
+    private byte @Nullable [] json;
+
+    /** @param pages of this process; may be completed until the first request */
+    ApiDescription(List<Page> pages) {
+        this.pages = pages;
+    }
+
+    synchronized Reply reply() throws IOException {
+        byte[] created = json;
+        if (created == null) {
+            ObjectNode all = read();
+            ObjectNode written = all.withObject("/paths");
+            all.set("paths", ofThisProcess(written));
+            created = all.toString().getBytes(StandardCharsets.UTF_8);
+            json = created;
+        }
+        return Reply.json(200, created);
+    }
+
+    /** Leaves out what another role has, such as the drain of a backend. */
+    private ObjectNode ofThisProcess(ObjectNode written) {
+        ObjectNode paths = written.objectNode();
+        for (Page page : pages) {
+            String method = page.method().toLowerCase(Locale.ROOT);
+            ObjectNode path = paths.withObject(JsonPointer.empty().appendProperty(page.path()));
+            JsonNode known = written.path(page.path());
+            if (known.has("parameters")) {
+                path.set("parameters", known.get("parameters"));
+            }
+            ObjectNode operation = path.putObject(method);
+            merge(known.path(method), operation);
+            operation.put("x-role", page.access().role());
+            if (page.access() == Access.PUBLIC) {
+                operation.putArray("security");
+            }
+        }
+        return paths;
+    }
+
+    private ObjectNode read() throws IOException {
+        Set<String> files = new LinkedHashSet<>(Set.of(COMMON));
+        pages.stream()
+                .map(page -> GROUP.matcher(page.path()))
+                .filter(Matcher::matches)
+                .forEach(group -> files.add(group.group(1)));
+        ObjectMapper yaml = new ObjectMapper(new YAMLFactory());
+        ObjectNode all = yaml.createObjectNode();
+        for (String file : files) {
+            try (InputStream in = ApiDescription.class.getResourceAsStream("openapi/" + file + ".yaml")) {
+                if (in != null) {
+                    merge(yaml.readTree(in), all);
+                }
+            }
+        }
+        return all;
+    }
+
+    private static void merge(JsonNode from, ObjectNode into) {
+        from.properties().forEach(field -> {
+            if (into.get(field.getKey()) instanceof ObjectNode same
+                    && field.getValue().isObject()) {
+                merge(field.getValue(), same);
+            } else {
+                into.set(field.getKey(), field.getValue());
+            }
+        });
+    }
+}

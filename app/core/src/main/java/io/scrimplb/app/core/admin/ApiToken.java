@@ -1,0 +1,108 @@
+package io.scrimplb.app.core.admin;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.config.TokenFlags;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * What a token for the admin API says. {@link ApiTokenKey} makes the token from it and checks it.
+ *
+ * @param name of the person or program, for the history of changes: 1 to 64 letters, digits and {@code . _ @ + -}
+ * @param claims limits for what an announcer may announce
+ * @param expires end of the token's validity, in full seconds
+ * @param session a random text if it is the token of a session in the console; else empty
+ */
+public record ApiToken(String name, Access access, Claims claims, Instant expires, String session) {
+    /** Name of a client with the {@code admin-token} of the configuration. */
+    static final String ADMIN = "admin";
+    /** Name of a client on this machine, if no token is needed. */
+    static final String LOCAL = "local";
+
+    private static final Pattern NAME = Pattern.compile("[\\p{L}\\p{N}][\\p{L}\\p{N}._@+-]{0,63}");
+    private static final JsonTrees JSON = new JsonTrees();
+
+    /** @throws IllegalArgumentException if the name is not possible; the message is for the operator */
+    public ApiToken {
+        if (!NAME.matcher(name).matches()) {
+            throw new IllegalArgumentException("the name must have 1 to 64 letters, digits and . _ @ + -");
+        }
+        if (session.isEmpty() && (name.equals(ADMIN) || name.equals(LOCAL))) {
+            throw new IllegalArgumentException("the name " + name + " is for clients without a token of their own");
+        }
+    }
+
+    /** One that is not of a session. */
+    public ApiToken(String name, Access access, Claims claims, Instant expires) {
+        this(name, access, claims, expires, "");
+    }
+
+    public boolean isOfSession() {
+        return !session.isEmpty();
+    }
+
+    /**
+     * As JSON: {@code {"name":"alice","role":"announcer","expires":1797600000,"domains":"*.example.com","ports":"443"}}.
+     * Limits that are not there are left out.
+     */
+    byte[] toJson() {
+        ObjectNode json = JSON.createObjectNode();
+        json.put("name", name).put("role", access.role()).put("expires", expires.getEpochSecond());
+        put(json, "domains", claims.domains());
+        put(json, "ports", claims.ports());
+        put(json, "addresses", claims.addresses());
+        if (isOfSession()) {
+            json.put("session", session);
+        }
+        return json.toString().getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static void put(ObjectNode json, String field, Collection<?> limits) {
+        if (!limits.isEmpty()) {
+            json.put(field, limits.stream().map(Object::toString).collect(Collectors.joining(",")));
+        }
+    }
+
+    /**
+     * Reads what {@link #toJson} wrote.
+     *
+     * @throws IOException if it is not that, perhaps because a newer version wrote it. An unknown field may be a limit,
+     *     so it is not ignored
+     */
+    static ApiToken fromJson(byte[] bytes) throws IOException {
+        JsonNode json = JSON.readTree(bytes);
+        List<String> known = List.of("name", "role", "expires", "domains", "ports", "addresses", "session");
+        for (String field : (Iterable<String>) json::fieldNames) {
+            if (!known.contains(field)) {
+                throw new IOException("unknown field " + field);
+            }
+        }
+        try {
+            return new ApiToken(
+                    json.path("name").asText(),
+                    Access.ofRole(json.path("role").asText()).orElseThrow(() -> new IOException("unknown role")),
+                    new Claims(
+                            json.has("domains")
+                                    ? TokenFlags.domains(json.get("domains").asText())
+                                    : List.of(),
+                            json.has("ports")
+                                    ? TokenFlags.ports(json.get("ports").asText())
+                                    : List.of(),
+                            json.has("addresses")
+                                    ? TokenFlags.addresses(json.get("addresses").asText())
+                                    : List.of()),
+                    Instant.ofEpochSecond(json.path("expires").asLong()),
+                    json.path("session").asText());
+        } catch (IllegalArgumentException bad) {
+            throw new IOException(bad.getMessage(), bad);
+        }
+    }
+}

@@ -1,0 +1,45 @@
+package io.scrimplb.app.core.admin;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * Keeps web pages from reading an admin address on loopback. With DNS rebinding, a page lets its own host name point to
+ * 127.0.0.1, and the browser then allows it to read from there. But the browser sends that host name in {@code Host}.
+ * So only loopback names and the configured one are allowed. Requests without {@code Host} do not come from browsers,
+ * and are allowed too.
+ */
+final class HostGuard {
+    private static final Pattern LOOPBACK_V4 = Pattern.compile("127(\\.\\d{1,3}){3}");
+
+    private final Set<String> names;
+
+    HostGuard(String configuredHost) {
+        Set<String> all = new HashSet<>(Set.of("localhost", "::1", "0:0:0:0:0:0:0:1"));
+        all.add(configuredHost.toLowerCase(Locale.ROOT));
+        this.names = Set.copyOf(all);
+    }
+
+    boolean admits(List<String> hostHeaders) {
+        if (hostHeaders.isEmpty()) {
+            return true;
+        }
+        if (hostHeaders.size() > 1) {
+            return false;
+        }
+        String host = withoutPort(hostHeaders.get(0).strip()).toLowerCase(Locale.ROOT);
+        return names.contains(host) || LOOPBACK_V4.matcher(host).matches();
+    }
+
+    private static String withoutPort(String host) {
+        if (host.startsWith("[")) {
+            int end = host.indexOf(']');
+            return end < 0 ? host : host.substring(1, end);
+        }
+        int colon = host.indexOf(':');
+        return colon < 0 ? host : host.substring(0, colon);
+    }
+}

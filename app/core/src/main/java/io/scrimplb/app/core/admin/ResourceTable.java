@@ -1,0 +1,104 @@
+package io.scrimplb.app.core.admin;
+
+import io.netty.handler.codec.http.QueryStringDecoder;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Finds what answers a request. Immutable. */
+final class ResourceTable {
+    private final List<Entry> entries;
+
+    ResourceTable(List<Page> pages) {
+        entries = pages.stream()
+                .map(page -> new Entry(page, segments(page.path())))
+                .toList();
+    }
+
+    /**
+     * Something with a path.
+     *
+     * @param method, path, access as those of a {@link Resource}
+     */
+    record Page(String method, String path, Access access, Responder responder) {}
+
+    /** Called on the event loop, so it must not block. */
+    @FunctionalInterface
+    interface Responder {
+        HandlerResult answer(AdminRequest request);
+    }
+
+    private record Entry(Page page, List<String> segments) {}
+
+    /** A page, with the values of the variables in its path. */
+    record Match(Page page, Map<String, String> variables) {}
+
+    /**
+     * Finds the page for a request. If several fit, the one with the fewest variables.
+     *
+     * @param method HEAD finds the page for GET
+     * @param path as the client sent it, without the query; must be valid in a URI
+     */
+    Optional<Match> find(String method, String path) {
+        String wanted = method.equals("HEAD") ? "GET" : method;
+        return matches(path)
+                .filter(match -> match.page().method().equals(wanted))
+                .min(Comparator.comparingInt(match -> match.variables().size()));
+    }
+
+    /** The answer if {@link #find} finds nothing. */
+    RequestRefusedException notFound(String path) {
+        Set<String> methods =
+                matches(path).map(match -> match.page().method()).collect(Collectors.toCollection(TreeSet::new));
+        if (methods.isEmpty()) {
+            return new RequestRefusedException(404, "not found; " + ApiDescription.PATH + " describes what there is");
+        }
+        if (methods.contains("GET")) {
+            methods.add("HEAD");
+        }
+        String allowed = String.join(", ", methods);
+        return new RequestRefusedException(Reply.text(405, "only " + allowed).with("Allow", allowed));
+    }
+
+    private Stream<Match> matches(String path) {
+        List<String> asked = segments(path);
+        return entries.stream()
+                .flatMap(entry ->
+                        variables(entry.segments(), asked)
+                                .map(variables -> new Match(entry.page(), variables))
+                                .stream());
+    }
+
+    private static List<String> segments(String path) {
+        return Arrays.asList(path.split("/", -1));
+    }
+
+    private static Optional<Map<String, String>> variables(List<String> template, List<String> asked) {
+        if (template.size() != asked.size()) {
+            return Optional.empty();
+        }
+        Map<String, String> found = new HashMap<>();
+        for (int i = 0; i < template.size(); i++) {
+            String part = template.get(i);
+            if (part.startsWith("{")) {
+                // In a path, unlike in a query, a plus sign is no space.
+                String value = QueryStringDecoder.decodeComponent(asked.get(i).replace("+", "%2B"));
+                // No name has these, and they could forge lines in a log.
+                if (value.isEmpty() || value.chars().anyMatch(Character::isISOControl)) {
+                    return Optional.empty();
+                }
+                found.put(part.substring(1, part.length() - 1), value);
+            } else if (!part.equals(asked.get(i))) {
+                return Optional.empty();
+            }
+        }
+        return Optional.of(found);
+    }
+}

@@ -1,0 +1,155 @@
+package io.scrimplb.app.core.api;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.model.application.Effects;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.store.ConfigStore;
+import io.scrimplb.app.core.store.Configuration;
+import io.scrimplb.app.core.store.ConfigurationRules;
+import io.scrimplb.app.core.store.Document;
+import io.scrimplb.app.core.store.DocumentContent;
+import io.scrimplb.app.core.store.DocumentKey;
+import io.scrimplb.app.core.store.Edit;
+import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.app.core.store.SaveResult;
+import io.scrimplb.app.core.store.StoreException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Saves a change of a document, or only shows its effect, and writes the answer. Thread-safe. */
+final class ConfigChanges {
+    private final ConfigStore store;
+    private final ConfigurationRules rules;
+
+    ConfigChanges(ConfigStore store, ConfigurationRules rules) {
+        this.store = store;
+        this.rules = rules;
+    }
+
+    /**
+     * The revision that {@code If-Match} asks for; empty without the header.
+     *
+     * @throws StoreException if it asks for any revision, and there is none
+     */
+    Optional<String> expected(AdminRequest request, DocumentKey key) throws StoreException {
+        if (request.ifMatch().isEmpty()) {
+            return Optional.empty();
+        }
+        String tag = request.ifMatch().get().strip();
+        if (tag.equals("*")) {
+            if (store.current().content(key).isEmpty()) {
+                throw new StoreException(StoreException.Kind.CHANGED, "there is no document " + key);
+            }
+            return Optional.empty();
+        }
+        return Optional.of(tag.replaceFirst("^W/", "").replace("\"", ""));
+    }
+
+    /**
+     * The revision that a change builds on. The store refuses the change if the document has another one by then. Otherwise the change would
+     * undo what came in between.
+     *
+     * @param read the revision from which the new content is made; empty if there is none
+     * @throws StoreException if {@code If-Match} asks for another one
+     */
+    Optional<String> basis(AdminRequest request, DocumentKey key, Optional<Revision> read) throws StoreException {
+        check(expected(request, key), key, read);
+        return Optional.of(read.map(Revision::id).orElse(Edit.NO_DOCUMENT));
+    }
+
+    private static void check(Optional<String> expected, DocumentKey key, Optional<Revision> read)
+            throws StoreException {
+        boolean exists = read.isPresent() && read.get().content().isPresent();
+        String id = read.map(Revision::id).orElse(Edit.NO_DOCUMENT);
+        if (expected.isPresent()
+                && !expected.get().equals(id)
+                && (exists || !expected.get().equals(Edit.NO_DOCUMENT))) {
+            throw read.map(StoreException::changed)
+                    .orElseGet(() -> new StoreException(StoreException.Kind.CHANGED, "there is no document " + key));
+        }
+    }
+
+    /**
+     * Saves a change. With {@code dry-run=true}, only tells what it would do.
+     *
+     * @param content a JSON object; empty to delete the document
+     * @param decides ids of conflicts that are decided
+     * @param expected see {@link Edit#expected}
+     */
+    Reply save(
+            AdminRequest request,
+            DocumentKey key,
+            Optional<String> content,
+            Set<String> decides,
+            Optional<String> expected)
+            throws StoreException {
+        return save(request, key, content, decides, expected, List.of());
+    }
+
+    /** @param patched see {@link Edit#patched} */
+    Reply save(
+            AdminRequest request,
+            DocumentKey key,
+            Optional<String> content,
+            Set<String> decides,
+            Optional<String> expected,
+            List<String> patched)
+            throws StoreException {
+        Edit edit = new Edit(
+                key,
+                content,
+                expected,
+                decides,
+                request.caller().name(),
+                request.parameter("comment").orElse(""),
+                patched);
+        Configuration before = store.current();
+        Configuration candidate = before.with(candidate(edit, before));
+        Effects effects = rules.effects(before, candidate);
+        Optional<Reply> unsaved = Confirmation.isDryRun(request)
+                ? Optional.of(dryRun(before, candidate, key, effects))
+                : Confirmation.refusal(request, effects);
+        if (unsaved.isPresent()) {
+            // The store would have checked both.
+            check(
+                    expected,
+                    key,
+                    Optional.ofNullable(before.documents().get(key)).map(Document::current));
+            List<String> problems = rules.newProblems(before, candidate);
+            if (!problems.isEmpty()) {
+                throw new StoreException(StoreException.Kind.INVALID, String.join("\n", problems));
+            }
+            return unsaved.get();
+        }
+        ObjectNode json = JsonNodeFactory.instance.objectNode();
+        SaveResult saved = store.save(edit);
+        json.put("message", saved.replication().message());
+        RevisionJson.write(saved.revision(), json);
+        Confirmation.write(effects, json);
+        return ReplicatedReply.of(saved.replication(), json).with("ETag", RevisionJson.tag(saved.revision()));
+    }
+
+    private static Revision candidate(Edit edit, Configuration before) {
+        List<Revision> parents = Optional.ofNullable(before.documents().get(edit.key())).map(Document::current).stream()
+                .toList();
+        Optional<String> content =
+                edit.content().map(text -> DocumentContent.read(text).toString());
+        return Revision.of(edit.key(), parents, content, edit.author(), Instant.EPOCH, edit.comment());
+    }
+
+    private static Reply dryRun(Configuration before, Configuration candidate, DocumentKey key, Effects effects) {
+        ObjectNode json = Confirmation.preview(effects);
+        ArrayNode changes = json.putArray("changes");
+        JsonDiff.write(content(before, key), content(candidate, key), changes);
+        return RevisionJson.reply(200, json);
+    }
+
+    static ObjectNode content(Configuration configuration, DocumentKey key) {
+        return configuration.content(key).map(DocumentContent::read).orElseGet(JsonNodeFactory.instance::objectNode);
+    }
+}

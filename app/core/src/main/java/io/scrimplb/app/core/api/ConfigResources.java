@@ -1,0 +1,299 @@
+package io.scrimplb.app.core.api;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.store.ConfigStore;
+import io.scrimplb.app.core.store.ConfigurationRules;
+import io.scrimplb.app.core.store.Document;
+import io.scrimplb.app.core.store.DocumentContent;
+import io.scrimplb.app.core.store.DocumentKey;
+import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.app.core.store.StoreException;
+import io.scrimplb.app.core.store.StoreStatus;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.NoSuchElementException;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * The documents of the shared configuration, their revisions and conflicts: {@code /api/v1/config}. Thread-safe.
+ *
+ * <p>The {@code ETag} of a document is its revision. With {@code If-Match}, a change is refused if somebody else was faster.
+ */
+public final class ConfigResources {
+    private static final String ALL = "/api/v1/config";
+    private static final String ONE = ALL + "/{kind}/{name}";
+    private static final String REVISION = "revision";
+
+    /** How often a patch is applied again because the document was changed in the meantime. */
+    private static final int MAX_TRIES = 10;
+
+    private final ConfigStore store;
+    private final Roster roster;
+    private final ConfigChanges changes;
+
+    public ConfigResources(ConfigStore store, ConfigurationRules rules, Roster roster) {
+        this.store = store;
+        this.roster = roster;
+        this.changes = new ConfigChanges(store, rules);
+    }
+
+    public List<Resource> resources() {
+        return List.of(
+                new Resource("GET", ALL, Access.READ, request -> list(request)),
+                resource("GET", ONE + "/revisions", Access.READ, this::revisions),
+                // Documents can contain secrets, such as headers for an application. /api/v1/effective-config masks
+                // them.
+                operate("GET", ONE, this::read),
+                operate("GET", ONE + "/revisions/{revision}", this::revision),
+                operate("GET", ONE + "/conflicts", this::conflicts),
+                operate("PUT", ONE, this::put),
+                operate("PATCH", ONE, this::patch),
+                operate("DELETE", ONE, this::delete),
+                operate("POST", ONE + "/revert", this::revert),
+                operate("DELETE", ONE + "/conflicts/{revision}", this::dismiss),
+                new Resource("DELETE", "/api/v1/load-balancers/{name}", Access.OPERATE, this::forget));
+    }
+
+    /** Answers a request for one document. */
+    @FunctionalInterface
+    private interface DocumentHandler {
+        Reply answer(AdminRequest request, DocumentKey key) throws StoreException;
+    }
+
+    private static Resource operate(String method, String path, DocumentHandler handler) {
+        return resource(method, path, Access.OPERATE, handler);
+    }
+
+    private static Resource resource(String method, String path, Access access, DocumentHandler handler) {
+        return new Resource(method, path, access, request -> answer(request, handler));
+    }
+
+    private static Reply answer(AdminRequest request, DocumentHandler handler) {
+        try {
+            return handler.answer(request, new DocumentKey(request.variable("kind"), request.variable("name")));
+        } catch (NoSuchElementException e) {
+            return Reply.text(404, String.valueOf(e.getMessage()));
+        } catch (IllegalArgumentException e) {
+            return Reply.text(400, String.valueOf(e.getMessage()));
+        } catch (StoreException e) {
+            return Reply.text(status(e.kind(), request), String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static int status(StoreException.Kind kind, AdminRequest request) {
+        return switch (kind) {
+            case CHANGED -> request.ifMatch().isPresent() ? 412 : 409;
+            case INVALID -> 422;
+            case LIMIT -> 409;
+            case DISK -> 507;
+            case CLOSED, UNAVAILABLE -> 503;
+            case UNKNOWN -> 504;
+        };
+    }
+
+    private Reply list(AdminRequest request) {
+        Optional<String> kind = request.parameter("kind");
+        ObjectNode json = JsonNodeFactory.instance.objectNode();
+        ArrayNode documents = json.putArray("documents");
+        store.current().documents().forEach((key, document) -> {
+            boolean shown =
+                    document.content().isPresent() || !document.conflicts().isEmpty();
+            if (shown && kind.map(key.kind()::equals).orElse(true)) {
+                ObjectNode one = documents.addObject().put("document", key.toString());
+                RevisionJson.write(document.current(), one);
+                one.put("conflicts", document.conflicts().size());
+            }
+        });
+        StoreStatus status = store.status();
+        ObjectNode kept =
+                json.putObject("store").put("type", status.following().isPresent() ? "postgresql" : "embedded");
+        status.following()
+                .ifPresent(following -> kept.put("way", following.way().name().toLowerCase(Locale.ROOT))
+                        .put("serial", following.serial()));
+        ObjectNode loadBalancers = json.putObject("load-balancers");
+        roster.present().forEach(loadBalancers.putArray("present")::add);
+        roster.away().forEach(loadBalancers.putArray("away")::add);
+        roster.unaccounted().forEach(loadBalancers.putArray("unreachable")::add);
+        status.problems().forEach(json.putArray("problems")::add);
+        return RevisionJson.reply(200, json);
+    }
+
+    private Reply read(AdminRequest request, DocumentKey key) {
+        Document document = store.current().documents().get(key);
+        if (document == null || document.content().isEmpty()) {
+            throw new NoSuchElementException(missing(key));
+        }
+        return Reply.json(200, (document.content().get() + "\n").getBytes(StandardCharsets.UTF_8))
+                .with("ETag", RevisionJson.tag(document.current()));
+    }
+
+    private static String missing(DocumentKey key) {
+        return "there is no document " + key + "; GET " + ALL + " lists all";
+    }
+
+    private Reply revisions(AdminRequest request, DocumentKey key) {
+        List<Revision> history = store.history(key);
+        if (history.isEmpty()) {
+            throw new NoSuchElementException(missing(key));
+        }
+        ObjectNode json = JsonNodeFactory.instance.objectNode();
+        ArrayNode revisions = json.putArray("revisions");
+        Document document = document(key);
+        for (Revision revision : history) {
+            ObjectNode one = revisions.addObject();
+            RevisionJson.write(revision, one);
+            one.put("state", RevisionJson.state(revision, document));
+        }
+        return RevisionJson.reply(200, json);
+    }
+
+    private Document document(DocumentKey key) {
+        Document document = store.current().documents().get(key);
+        if (document == null) {
+            throw new NoSuchElementException(missing(key));
+        }
+        return document;
+    }
+
+    /** A revision with its content, and what it changed: compared with its parent, or with the parameter {@code compare}. */
+    private Reply revision(AdminRequest request, DocumentKey key) {
+        Revision revision = find(key, request.variable(REVISION));
+        Optional<String> other = request.parameter("compare")
+                .or(() -> revision.parents().stream().findFirst())
+                .filter(id -> request.parameter("compare").isPresent()
+                        || known(key, id).isPresent());
+        ObjectNode json = JsonNodeFactory.instance.objectNode();
+        RevisionJson.write(revision, json);
+        json.put("state", RevisionJson.state(revision, document(key)));
+        revision.content().ifPresent(content -> json.set("content", DocumentContent.read(content)));
+        ObjectNode before = other.isPresent()
+                ? RevisionJson.content(find(key, other.get()))
+                : JsonNodeFactory.instance.objectNode();
+        other.ifPresent(id -> json.put("compared-with", id));
+        JsonDiff.write(before, RevisionJson.content(revision), json.putArray("changes"));
+        return RevisionJson.reply(200, json);
+    }
+
+    private Optional<Revision> known(DocumentKey key, String id) {
+        // A conflict is shown with the content that taking it would give.
+        return Stream.concat(document(key).conflicts().stream(), store.history(key).stream())
+                .filter(revision -> revision.id().equals(id))
+                .findFirst();
+    }
+
+    private Revision find(DocumentKey key, String id) {
+        return known(key, id)
+                .orElseThrow(() -> new NoSuchElementException(key + " has no revision " + id + "; GET " + ALL + "/"
+                        + key + "/revisions lists those that are kept"));
+    }
+
+    /** The conflicts of a document, each with what it would change. */
+    private Reply conflicts(AdminRequest request, DocumentKey key) {
+        Document document = document(key);
+        ObjectNode json = JsonNodeFactory.instance.objectNode();
+        RevisionJson.write(document.current(), json.putObject("current"));
+        ArrayNode conflicts = json.putArray("conflicts");
+        for (Revision conflict : document.conflicts()) {
+            ObjectNode one = conflicts.addObject();
+            RevisionJson.write(conflict, one);
+            conflict.content().ifPresent(content -> one.set("content", DocumentContent.read(content)));
+            JsonDiff.write(
+                    RevisionJson.content(document.current()), RevisionJson.content(conflict), one.putArray("changes"));
+        }
+        return RevisionJson.reply(200, json);
+    }
+
+    private Reply put(AdminRequest request, DocumentKey key) throws StoreException {
+        ObjectNode sent = DocumentContent.read(request.text());
+        FilterRemovalGuard.check(request, sent, ConfigChanges.content(store.current(), key), sent);
+        return changes.save(request, key, Optional.of(request.text()), Set.of(), changes.expected(request, key));
+    }
+
+    private Reply delete(AdminRequest request, DocumentKey key) throws StoreException {
+        if (store.current().content(key).isEmpty()) {
+            throw new NoSuchElementException(missing(key));
+        }
+        return changes.save(request, key, Optional.empty(), Set.of(), changes.expected(request, key));
+    }
+
+    /** Changes some fields (RFC 7396). Creates the document if there is none. */
+    private Reply patch(AdminRequest request, DocumentKey key) throws StoreException {
+        ObjectNode patch = DocumentContent.read(request.text());
+        boolean repeats = changes.expected(request, key).isEmpty();
+        for (int tries = 1; ; tries++) {
+            Optional<Revision> current =
+                    Optional.ofNullable(store.current().documents().get(key)).map(Document::current);
+            ObjectNode before = current.map(RevisionJson::content).orElseGet(JsonNodeFactory.instance::objectNode);
+            Optional<String> basis = changes.basis(request, key, current);
+            ObjectNode after = MergePatch.apply(before, patch);
+            FilterRemovalGuard.check(request, patch, before, after);
+            try {
+                return changes.save(
+                        request, key, Optional.of(after.toString()), Set.of(), basis, MergePatch.keys(patch));
+            } catch (StoreException e) {
+                if (e.kind() != StoreException.Kind.CHANGED || !repeats || tries == MAX_TRIES) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /**
+     * Brings back the content of a revision; without the parameter, that before the last change. A conflict that is brought back is
+     * decided.
+     */
+    private Reply revert(AdminRequest request, DocumentKey key) throws StoreException {
+        Document document = document(key);
+        Optional<String> wanted = request.parameter(REVISION).or(() -> beforeLastChange(key, document.current()));
+        Optional<String> content = wanted.isPresent() ? find(key, wanted.get()).content() : Optional.empty();
+        List<String> decides = new ArrayList<>();
+        document.conflicts().stream()
+                .map(Revision::id)
+                .filter(id -> wanted.equals(Optional.of(id)))
+                .forEach(decides::add);
+        return changes.save(
+                request,
+                key,
+                content,
+                Set.copyOf(decides),
+                changes.basis(request, key, Optional.of(document.current())));
+    }
+
+    /** The id of the revision before the last change of the content; empty if that has created the document. */
+    private Optional<String> beforeLastChange(DocumentKey key, Revision current) {
+        Optional<String> parent = current.parents().stream().findFirst();
+        return parent.flatMap(id -> known(key, id))
+                .filter(before -> before.content().equals(current.content()))
+                .map(same -> beforeLastChange(key, same))
+                .orElse(parent);
+    }
+
+    /** Decides a conflict: the current revision stays. */
+    private Reply dismiss(AdminRequest request, DocumentKey key) throws StoreException {
+        Revision current = document(key).current();
+        return changes.save(
+                request,
+                key,
+                current.content(),
+                Set.of(request.variable(REVISION)),
+                changes.basis(request, key, Optional.of(current)));
+    }
+
+    private Reply forget(AdminRequest request) {
+        String name = request.variable("name");
+        return roster.forget(name)
+                ? Reply.text(200, name + " no longer counts among the load balancers")
+                : Reply.text(404, "no load balancer of this name is away; GET " + ALL + " lists them");
+    }
+}

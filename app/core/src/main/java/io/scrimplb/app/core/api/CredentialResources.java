@@ -1,0 +1,202 @@
+package io.scrimplb.app.core.api;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.config.TokenFlags;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.Caller;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.peers.Replication;
+import io.scrimplb.app.core.store.credentials.AccessControl;
+import io.scrimplb.app.core.store.credentials.IssuedCredential;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.membership.trust.SecretException;
+import io.scrimplb.membership.wire.ClaimsJson;
+import io.scrimplb.seed.Seed;
+import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Invitations, tokens, revocation and the rotation of the secret. Thread-safe. */
+public final class CredentialResources {
+    private static final int WAIT_SECONDS = 10;
+    private static final String DEFAULT_TTL = "1h";
+    private static final Set<String> INVITATION_FIELDS =
+            Set.of("name", "role", "domains", "ports", "addresses", "ttl", "hosts");
+
+    private final AccessControl access;
+    private final JsonTrees json = new JsonTrees();
+
+    private CredentialResources(AccessControl access) {
+        this.access = access;
+    }
+
+    public static List<Resource> of(AccessControl access) {
+        var resources = new CredentialResources(access);
+        return List.of(
+                new Resource("GET", "/api/v1/tokens", Access.READ, request -> resources.tokens()),
+                resources.post("/api/v1/tokens", resources::register),
+                resources.post("/api/v1/invitations", resources::invite),
+                resources.post("/api/v1/revocations", resources::revoke),
+                resources.post("/api/v1/secret/rotate", (caller, body) -> resources.rotate()));
+    }
+
+    @FunctionalInterface
+    private interface Change {
+        CompletableFuture<Reply> make(Caller caller, JsonNode body) throws SecretException;
+    }
+
+    private Resource post(String path, Change change) {
+        return new Resource("POST", path, Access.OPERATE, request -> {
+            try {
+                JsonNode body = request.body().length == 0 ? json.createObjectNode() : json.readTree(request.body());
+                return change.make(request.caller(), body).get(WAIT_SECONDS, TimeUnit.SECONDS);
+            } catch (JsonProcessingException e) {
+                return Reply.text(400, "the body is not JSON");
+            } catch (IllegalArgumentException | SecretException e) {
+                return Reply.text(400, String.valueOf(e.getMessage()));
+            } catch (ExecutionException e) {
+                return failure(e);
+            } catch (TimeoutException e) {
+                return Reply.text(
+                        504, "no answer in " + WAIT_SECONDS + " s; look at 'scrimp members' before you try again");
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return Reply.text(504, "this load balancer is about to stop; look at 'scrimp members' at another one");
+            }
+        });
+    }
+
+    private static Reply failure(ExecutionException failed) throws IOException {
+        Throwable cause = failed.getCause();
+        if (cause instanceof AccessControl.RefusedException || cause instanceof IllegalArgumentException) {
+            return Reply.text(
+                    cause instanceof IllegalArgumentException ? 400 : 409, String.valueOf(cause.getMessage()));
+        }
+        if (cause instanceof IOException disk) {
+            return Reply.text(
+                    507,
+                    "the secret stays as it is, because a new one cannot be saved in state-dir: "
+                            + IoErrorText.text(disk));
+        }
+        if (cause instanceof RejectedExecutionException) {
+            return Reply.text(503, "this load balancer is about to stop; ask another one");
+        }
+        throw new IOException(failed);
+    }
+
+    private Reply tokens() {
+        ObjectNode answer = json.createObjectNode();
+        ArrayNode list = answer.putArray("tokens");
+        for (IssuedCredential one : access.directory().tokens()) {
+            ObjectNode row = list.addObject().put("id", one.id()).put("name", one.name());
+            row.put(
+                    "kind",
+                    switch (one.kind()) {
+                        case INVITATION -> "invitation";
+                        case TICKET -> "link";
+                        case SESSION -> "session";
+                        default -> "token";
+                    });
+            row.put("role", one.role());
+            one.expires().ifPresent(end -> row.put("expires", end.toString()));
+            ClaimsJson.write(one.claims(), row.putObject("limits"));
+        }
+        return RevisionJson.reply(200, answer);
+    }
+
+    /** Whoever can invite can get the secret, which would outlast their own token. */
+    private CompletableFuture<Reply> invite(Caller caller, JsonNode body) {
+        if (!caller.ownsProcess()) {
+            return CompletableFuture.completedFuture(
+                    Reply.text(
+                            403,
+                            "an invitation needs the admin-token, the link of 'scrimp console', or 'scrimp invite' on the machine of a load balancer"));
+        }
+        body.fieldNames().forEachRemaining(field -> {
+            if (!INVITATION_FIELDS.contains(field) || !body.get(field).isTextual()) {
+                throw new IllegalArgumentException(
+                        QuotedText.quote(field) + " is no field of an invitation, or not a string");
+            }
+        });
+        Function<String, Optional<String>> text =
+                field -> Optional.ofNullable(body.get(field)).map(JsonNode::asText);
+        Role role = TokenFlags.memberRole(text.apply("role").orElse(IssuedCredential.BACKEND));
+        if (role == Role.LOAD_BALANCER
+                && Stream.of("domains", "ports", "addresses").anyMatch(body::has)) {
+            throw new IllegalArgumentException(
+                    "a load balancer may do everything; domains, ports and addresses limit only a backend");
+        }
+        Duration ttl = TokenFlags.ttl(text.apply("ttl").orElse(DEFAULT_TTL));
+        Instant end = Instant.now().plus(ttl).truncatedTo(ChronoUnit.SECONDS);
+        return access.invite(
+                        text.apply("name").orElse(""),
+                        role,
+                        TokenFlags.claims(text.apply("domains"), text.apply("ports"), text.apply("addresses")),
+                        ttl,
+                        text.apply("hosts").map(TokenFlags::hosts).orElse(List.of()))
+                .thenApply(made -> {
+                    ObjectNode answer = json.createObjectNode()
+                            .put("invitation", made.result().reveal());
+                    answer.put(
+                            "command",
+                            "scrimp " + IssuedCredential.label(role) + " --join "
+                                    + made.result().reveal());
+                    answer.put("id", made.result().id()).put("expires", end.toString());
+                    made.result().addresses().stream().map(Seed::hostPort).forEach(answer.putArray("hosts")::add);
+                    return ReplicatedReply.of(made.replication(), answer);
+                });
+    }
+
+    /** Lists a token that {@code scrimp token create} has signed. */
+    private CompletableFuture<Reply> register(Caller caller, JsonNode body) throws SecretException {
+        String text = body.path("token").asText();
+        CompletableFuture<Optional<Replication>> listed;
+        if (text.startsWith(ClusterSecret.API_TOKEN_PREFIX)) {
+            listed = access.register(access.verify(text)
+                    .orElseThrow(() -> new IllegalArgumentException("the token is not of this cluster")));
+        } else {
+            listed = access.register(JoinToken.parse(text), body.path("name").asText());
+        }
+        return listed.thenApply(replication -> replication
+                .map(stored -> ReplicatedReply.of(stored, json.createObjectNode()))
+                .orElseGet(
+                        () -> RevisionJson.reply(200, json.createObjectNode().put("message", "it is listed already"))));
+    }
+
+    private CompletableFuture<Reply> revoke(Caller caller, JsonNode body) {
+        String name = body.path("name").asText();
+        if (name.isEmpty()) {
+            throw new IllegalArgumentException("name what is to be revoked, as in {\"name\": \"web1\"}");
+        }
+        return access.revoke(name)
+                .thenApply(done -> ReplicatedReply.of(
+                        done.replication(),
+                        json.createObjectNode()
+                                .put("revoked", done.result().what())
+                                .put("rotated", done.result().rotated())));
+    }
+
+    private CompletableFuture<Reply> rotate() {
+        return access.rotate().thenApply(replication -> ReplicatedReply.of(replication, json.createObjectNode()));
+    }
+}

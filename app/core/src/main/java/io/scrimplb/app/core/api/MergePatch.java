@@ -1,0 +1,40 @@
+package io.scrimplb.app.core.api;
+
+import com.fasterxml.jackson.core.JsonPointer;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.List;
+
+/** JSON merge patch (RFC 7396). */
+final class MergePatch {
+    private MergePatch() {}
+
+    /** A copy of an object with the fields of a patch. A null removes a field, and an object changes only its own fields. */
+    static ObjectNode apply(ObjectNode target, ObjectNode patch) {
+        ObjectNode merged = target.deepCopy();
+        patch.fields().forEachRemaining(entry -> {
+            JsonNode value = entry.getValue();
+            if (value.isNull()) {
+                merged.remove(entry.getKey());
+            } else if (value instanceof ObjectNode part) {
+                ObjectNode before =
+                        merged.get(entry.getKey()) instanceof ObjectNode object ? object : merged.objectNode();
+                merged.set(entry.getKey(), apply(before, part));
+            } else {
+                merged.set(entry.getKey(), value);
+            }
+        });
+        return merged;
+    }
+
+    /** The keys that a patch sets or removes, as JSON pointers (RFC 6901). */
+    static List<String> keys(JsonNode patch) {
+        if (!patch.isObject() || patch.isEmpty()) {
+            return List.of("");
+        }
+        return patch.properties().stream()
+                .flatMap(entry -> keys(entry.getValue()).stream()
+                        .map(inner -> JsonPointer.empty().appendProperty(entry.getKey()) + inner))
+                .toList();
+    }
+}

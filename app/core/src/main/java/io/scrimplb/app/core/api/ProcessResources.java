@@ -1,0 +1,94 @@
+package io.scrimplb.app.core.api;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.schema.DocumentParser;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.SchemaReader;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/** What operators can do with the process that they ask, and only with that one: its log level. Thread-safe. */
+public final class ProcessResources {
+    private static final Logger log = LoggerFactory.getLogger(ProcessResources.class);
+    private static final JsonFactory JSON = new JsonFactory();
+    private static final String LOG_LEVEL = "/api/v1/log-level";
+
+    private static final Key<Level> LEVEL = Key.of(
+                    "level", ScalarTypes.choice("level", Level.class), "Lowest level that is logged.")
+            .mandatory();
+    /** Debug lines may fill a disk if somebody forgets them. */
+    private static final Key<Duration> TIME = Key.of(
+                    "for",
+                    ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofDays(1)),
+                    "Time after which the level is as before.")
+            .defaultsTo("10m");
+
+    private static final ObjectType BODY = ObjectType.optional(LEVEL, TIME);
+
+    private final LogLevel level;
+
+    private ProcessResources(LogLevel level) {
+        this.level = level;
+    }
+
+    public static List<Resource> of(LogLevel level) {
+        ProcessResources resources = new ProcessResources(level);
+        return List.of(
+                new Resource("GET", LOG_LEVEL, Access.READ, request -> resources.logLevel()),
+                new Resource("PUT", LOG_LEVEL, Access.OPERATE, resources::setLogLevel),
+                new Resource("DELETE", LOG_LEVEL, Access.OPERATE, request -> resources.resetLogLevel()));
+    }
+
+    private Reply logLevel() throws IOException {
+        ByteArrayOutputStream buffer = new ByteArrayOutputStream();
+        try (JsonGenerator out = JSON.createGenerator(buffer)) {
+            out.writeStartObject();
+            out.writeStringField("level", level.current().name().toLowerCase(Locale.ROOT));
+            if (level.end().isPresent()) {
+                out.writeStringField("until", level.end().get().toString());
+            }
+            out.writeEndObject();
+        }
+        return Reply.json(200, buffer.toByteArray());
+    }
+
+    private Reply setLogLevel(AdminRequest request) throws IOException {
+        ProblemList problems = new ProblemList();
+        Optional<Values> wanted = new DocumentParser("body", problems)
+                .parse(request.text(), false)
+                .flatMap(node -> new SchemaReader(problems, (key, siblings) -> key.type()).read(BODY, node, ""));
+        if (wanted.isEmpty() || !problems.isEmpty()) {
+            return Reply.text(
+                    422, problems.list().stream().map(ConfigProblem::toString).collect(Collectors.joining("\n")));
+        }
+        Level chosen = wanted.get().need(LEVEL);
+        Duration time = wanted.get().need(TIME);
+        log.info("{} sets the log level to {} for {} s", request.caller().name(), chosen, time.toSeconds());
+        return level.set(chosen, time)
+                ? logLevel()
+                : Reply.text(501, "the level of this log cannot be changed while the program runs");
+    }
+
+    private Reply resetLogLevel() throws IOException {
+        level.reset();
+        return logLevel();
+    }
+}

@@ -1,0 +1,46 @@
+package io.scrimplb.app.core.api;
+
+import io.scrimplb.app.core.config.Reload;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** {@code /api/v1/reload}: makes the process that is asked read its configuration again. Stateless. */
+public final class ReloadResource {
+    public static final String PATH = "/api/v1/reload";
+
+    /** The status if the configuration has mistakes. */
+    public static final int INVALID = 422;
+
+    private static final Logger log = LoggerFactory.getLogger(ReloadResource.class);
+
+    private ReloadResource() {}
+
+    public static Resource of(Supplier<Reload> reload) {
+        return new Resource("POST", PATH, Access.OPERATE, request -> {
+            log.info("{} reloads the configuration", request.caller().name());
+            return reply(reload.get());
+        });
+    }
+
+    private static Reply reply(Reload result) {
+        List<String> lines = new ArrayList<>();
+        if (result.needRestart().isEmpty()) {
+            lines.add(result.applied() ? "reloaded" : "not reloaded, the present configuration stays:");
+        } else {
+            lines.add("only partly in force; these changes need a restart: " + String.join(", ", result.needRestart()));
+            lines.add(
+                    "a load balancer loses no request by 'scrimp lb --replace' with its flags, or as a service by 'systemctl reload scrimplb'");
+        }
+        if (result.applied() && !result.errors().isEmpty()) {
+            lines.add("these parts are not in force:");
+        }
+        lines.addAll(result.errors());
+        return Reply.text(result.errors().isEmpty() ? 200 : INVALID, String.join("\n", lines));
+    }
+}

@@ -1,0 +1,225 @@
+package io.scrimplb.app.core.certificates;
+
+import io.scrimplb.proxy.spec.CertificateSpec;
+import io.scrimplb.proxy.spec.ChallengeSpec;
+import java.security.cert.X509Certificate;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All certificates and challenges of this load balancer, by where they come from. Each source replaces its own
+ * certificates as a whole. The proxy is told of each change. Thread-safe.
+ */
+public final class CertificateRegistry {
+    /**
+     * Warn this long before a certificate expires. Automatic renewal comes earlier, after two thirds of the lifetime.
+     */
+    static final Duration NEAR_END = Duration.ofDays(14);
+    /** Certificates with a short lifetime: warn when this part of it is left, one fifth. */
+    private static final int NEAR_PART = 5;
+
+    private static final String SELF_SIGNED = "self-signed";
+    /** Longer than any process runs. */
+    private static final Duration SELF_SIGNED_LIFETIME = Duration.ofDays(3650);
+    /** For clients whose clocks are slow. */
+    private static final Duration SELF_SIGNED_BEFORE = Duration.ofDays(1);
+
+    /** Hosts of one certificate in the status. An authority signs 100 at most. */
+    private static final int MAX_HOSTS = 100;
+
+    private final Clock clock;
+    private final Object lock = new Object();
+    private final Map<CertificateSource, List<CertificateEntry>> entries = new EnumMap<>(CertificateSource.class);
+    private List<ChallengeSpec> challenges = List.of();
+    /** The certificates that the listener was told last. */
+    private List<CertificateSpec> shown = List.of();
+
+    private @Nullable CertificateSpec selfSigned;
+    private @Nullable Consumer<TlsMaterial> listener;
+
+    public CertificateRegistry(Clock clock) {
+        this.clock = clock;
+    }
+
+    /**
+     * Sets the listener. It is called at once and after each change, in the order of the changes, on the thread that
+     * made the change. It must not block.
+     */
+    public void listen(Consumer<TlsMaterial> newListener) {
+        synchronized (lock) {
+            listener = newListener;
+            notifyListeners();
+        }
+    }
+
+    /**
+     * Replaces all certificates of a source, including those that are missing. This also updates the order of
+     * certificates that have expired since the last call, whatever their source.
+     */
+    public void replace(CertificateSource origin, List<CertificateEntry> now) {
+        synchronized (lock) {
+            entries.put(origin, List.copyOf(now));
+            if (!snapshot().certificates().equals(shown)) {
+                notifyListeners();
+            }
+        }
+    }
+
+    public void challenges(Collection<ChallengeSpec> now) {
+        synchronized (lock) {
+            List<ChallengeSpec> next = List.copyOf(now);
+            if (!next.equals(challenges)) {
+                challenges = next;
+                notifyListeners();
+            }
+        }
+    }
+
+    public TlsMaterial material() {
+        synchronized (lock) {
+            return snapshot();
+        }
+    }
+
+    /** All certificates, including missing ones, for the status; files first. */
+    public List<CertificateStatus> status() {
+        Instant now = clock.instant();
+        List<CertificateStatus> shown = new ArrayList<>();
+        synchronized (lock) {
+            entries.forEach((origin, list) -> list.forEach(entry -> shown.add(status(origin, entry, now))));
+            if (selfSigned != null && snapshot().certificates().isEmpty()) {
+                shown.add(status(CertificateSource.SELF_SIGNED, CertificateEntry.of(selfSigned), now));
+            }
+        }
+        return shown;
+    }
+
+    /** Hosts of the certificates from one source that are valid now. */
+    public Set<String> hostsOfValid(CertificateSource origin) {
+        Instant now = clock.instant();
+        List<CertificateSpec> there;
+        synchronized (lock) {
+            there = working(entries.getOrDefault(origin, List.of()));
+        }
+        Set<String> hosts = new HashSet<>();
+        for (CertificateSpec certificate : there) {
+            X509Certificate leaf = certificate.chain().get(0);
+            if (now.isBefore(leaf.getNotAfter().toInstant())) {
+                hosts.addAll(CertificateNames.hosts(leaf));
+            }
+        }
+        return hosts;
+    }
+
+    private void notifyListeners() {
+        TlsMaterial now = snapshot();
+        shown = now.certificates();
+        if (listener != null) {
+            listener.accept(now);
+        }
+    }
+
+    private TlsMaterial snapshot() {
+        List<CertificateSpec> certificates = new ArrayList<>();
+        entries.values().forEach(list -> certificates.addAll(working(list)));
+        return new TlsMaterial(expiredLast(certificates, clock.instant()), challenges, this::selfSigned);
+    }
+
+    /**
+     * Moves expired certificates to the end, so that clients get a valid one if there is any. Leaves out those whose
+     * hosts are all covered by valid ones. An expired certificate without a replacement stays: clients can decide
+     * whether to accept it.
+     */
+    private static List<CertificateSpec> expiredLast(List<CertificateSpec> certificates, Instant now) {
+        List<CertificateSpec> expired = certificates.stream()
+                .filter(certificate ->
+                        !now.isBefore(certificate.chain().get(0).getNotAfter().toInstant()))
+                .toList();
+        if (expired.isEmpty()) {
+            return certificates;
+        }
+        List<CertificateSpec> kept = new ArrayList<>(certificates);
+        kept.removeAll(expired);
+        Set<String> valid = new HashSet<>();
+        for (CertificateSpec certificate : kept) {
+            X509Certificate leaf = certificate.chain().get(0);
+            if (!now.isBefore(leaf.getNotBefore().toInstant())) {
+                valid.addAll(CertificateNames.hosts(leaf));
+            }
+        }
+        for (CertificateSpec certificate : expired) {
+            List<String> hosts = CertificateNames.hosts(certificate.chain().get(0));
+            if (hosts.isEmpty() || !hosts.stream().allMatch(host -> CertificateNames.covers(valid, host))) {
+                kept.add(certificate);
+            }
+        }
+        return kept;
+    }
+
+    private static List<CertificateSpec> working(List<CertificateEntry> list) {
+        return list.stream()
+                .map(CertificateEntry::certificate)
+                .flatMap(Optional::stream)
+                .toList();
+    }
+
+    private CertificateSpec selfSigned() {
+        synchronized (lock) {
+            CertificateSpec created = selfSigned;
+            if (created == null) {
+                Instant now = clock.instant();
+                created = SelfSignedCertificate.make(
+                        SELF_SIGNED,
+                        "Scrimp LB, self-signed",
+                        "localhost",
+                        now.minus(SELF_SIGNED_BEFORE),
+                        now.plus(SELF_SIGNED_LIFETIME),
+                        none -> {});
+                selfSigned = created;
+            }
+            return created;
+        }
+    }
+
+    private static CertificateStatus status(CertificateSource origin, CertificateEntry entry, Instant now) {
+        String problem = entry.problem().orElse(null);
+        if (entry.certificate().isEmpty()) {
+            return new CertificateStatus(entry.name(), origin, List.of(), null, null, problem, null);
+        }
+        X509Certificate leaf = entry.certificate().get().chain().get(0);
+        return new CertificateStatus(
+                entry.name(),
+                origin,
+                CertificateNames.hosts(leaf).stream().limit(MAX_HOSTS).toList(),
+                leaf.getNotBefore().toInstant(),
+                leaf.getNotAfter().toInstant(),
+                problem,
+                dateProblem(leaf, now).orElse(null));
+    }
+
+    /** Says that a certificate has expired, expires soon or is not valid yet; empty if none of this is so. */
+    public static Optional<String> dateProblem(X509Certificate leaf, Instant now) {
+        Instant start = leaf.getNotBefore().toInstant();
+        Instant end = leaf.getNotAfter().toInstant();
+        if (now.isBefore(start)) {
+            return Optional.of("is not valid before " + start);
+        }
+        if (!now.isBefore(end)) {
+            return Optional.of("expired at " + end);
+        }
+        Duration fifth = Duration.between(start, end).dividedBy(NEAR_PART);
+        Instant near = end.minus(fifth.compareTo(NEAR_END) < 0 ? fifth : NEAR_END);
+        return now.isBefore(near) ? Optional.empty() : Optional.of("expires at " + end);
+    }
+}

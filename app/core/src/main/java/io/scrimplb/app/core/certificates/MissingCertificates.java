@@ -1,0 +1,82 @@
+package io.scrimplb.app.core.certificates;
+
+import io.scrimplb.app.core.process.Problem;
+import java.time.Clock;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds hosts that are served with TLS but have no certificate file, so that browsers refuse the connection. Without
+ * any certificate file it finds nothing: the self-signed certificate and automatic certificates are reported elsewhere.
+ * Thread-safe.
+ */
+public final class MissingCertificates {
+    /** Hosts listed in one message. */
+    private static final int MAX_LISTED = 5;
+
+    private static final Logger log = LoggerFactory.getLogger(MissingCertificates.class);
+
+    private final CertificateRegistry certificates;
+    private final BooleanSupplier automatic;
+    private final Clock clock;
+    private Set<String> hosts = Set.of();
+    /** Hosts without a certificate, and since when. */
+    private Map<String, Instant> gaps = Map.of();
+
+    /** @param automatic whether certificates are ordered automatically */
+    public MissingCertificates(CertificateRegistry certificates, BooleanSupplier automatic, Clock clock) {
+        this.certificates = certificates;
+        this.automatic = automatic;
+        this.clock = clock;
+    }
+
+    /** Replaces the hosts that are served with TLS. Logs new ones without a certificate. */
+    public synchronized void hosts(Set<String> now) {
+        hosts = Set.copyOf(now);
+        Set<String> before = new HashSet<>(gaps.keySet());
+        update();
+        List<String> fresh =
+                gaps.keySet().stream().filter(host -> !before.contains(host)).toList();
+        if (!fresh.isEmpty()) {
+            log.warn("{}", message(fresh));
+        }
+    }
+
+    /** The present problem, if any; takes new certificates into account. */
+    public synchronized List<Problem> problems() {
+        update();
+        return gaps.isEmpty()
+                ? List.of()
+                : List.of(new Problem(
+                        "certificates",
+                        message(List.copyOf(gaps.keySet())),
+                        gaps.values().stream().min(Instant::compareTo).orElseThrow()));
+    }
+
+    private void update() {
+        Set<String> covered = automatic.getAsBoolean() ? Set.of() : certificates.hostsOfValid(CertificateSource.FILE);
+        Map<String, Instant> next = new TreeMap<>();
+        if (!covered.isEmpty()) {
+            for (String host : hosts) {
+                if (!CertificateNames.covers(covered, host)) {
+                    next.put(host, gaps.getOrDefault(host, clock.instant()));
+                }
+            }
+        }
+        gaps = next;
+    }
+
+    private static String message(List<String> missing) {
+        int rest = missing.size() - MAX_LISTED;
+        return "no certificate covers " + String.join(", ", missing.subList(0, Math.min(MAX_LISTED, missing.size())))
+                + (rest > 0 ? " and " + rest + " more" : "")
+                + ", so browsers refuse the connection: add one to certificates, or turn on acme";
+    }
+}

@@ -1,0 +1,310 @@
+package io.scrimplb.app.core.cli;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.core.admin.AdminSocket;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.seed.io.BoundedHttpClient;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.SocketTimeoutException;
+import java.net.StandardProtocolFamily;
+import java.net.URLDecoder;
+import java.net.UnixDomainSocketAddress;
+import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import jdk.net.ExtendedSocketOptions;
+
+/**
+ * Asks the admin API of one process, at its Unix socket or at a TCP address. Speaks HTTP/1.0 itself: {@link BoundedHttpClient} knows no
+ * Unix sockets, and takes half a second of processor time to start, while a container runs its health check every few seconds.
+ */
+public final class AdminClient {
+
+    /** Time limit for connecting and for the response. Container platforms give a health check a few seconds. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    /** The status of 1,000 applications has about 1 MB. */
+    private static final int MAX_RESPONSE_BYTES = 32 << 20;
+
+    private static final int READ_BYTES = 16 * 1024;
+    private static final String END_OF_HEAD = "\r\n\r\n";
+    private static final Pattern STATUS = Pattern.compile("HTTP/1\\.[01] ([0-9]{3})");
+    private static final Pattern LENGTH = Pattern.compile("(?im)^content-length: *([0-9]{1,9}) *$");
+
+    private static final Pattern SOCKET = Pattern.compile("(?im)^" + AdminSocket.HEADER + ": *(\\S+) *$");
+
+    /**
+     * Applications and backends choose some of the texts in an answer, so all of them are made safe for a terminal.
+     *
+     * @param body without surrounding white space
+     */
+    public record Reply(int status, String body) {
+
+        private static final ObjectMapper JSON = new ObjectMapper().setNodeFactory(new JsonNodeFactory() {
+            private static final long serialVersionUID = 1L;
+
+            @Override
+            public TextNode textNode(String text) {
+                return super.textNode(QuotedText.printable(text));
+            }
+        });
+
+        public boolean ok() {
+            return status == HttpURLConnection.HTTP_OK || status == HttpURLConnection.HTTP_ACCEPTED;
+        }
+
+        public JsonNode json() throws JsonProcessingException {
+            return JSON.readTree(body);
+        }
+
+        /** The lines of a plain text, such as an error. */
+        public String text() {
+            return body.lines().map(QuotedText::printable).collect(Collectors.joining("\n"));
+        }
+    }
+
+    /** Makes a connection that does not block. */
+    @FunctionalInterface
+    private interface Connector {
+        void connect(SocketChannel channel) throws IOException;
+    }
+
+    private enum Kind {
+        SOCKET,
+        NAMED,
+        GUESSED
+    }
+
+    private final String address;
+    private final Kind kind;
+    private final Connector connector;
+
+    /** Lines that every request has. */
+    private final String headers;
+
+    private AdminClient(String address, Kind kind, Connector connector, String headers) {
+        this.address = address;
+        this.kind = kind;
+        this.connector = connector;
+        this.headers = headers;
+    }
+
+    /** For a TCP address that the user has named. No other client sends a token. */
+    public static AdminClient named(HostPort address, Optional<String> token) {
+        HostPort target = reachable(address);
+        String authorization = token.map(secret -> "Authorization: Bearer " + secret.replaceAll("[\r\n]", "") + "\r\n")
+                .orElse("");
+        return new AdminClient(
+                target.toString(),
+                Kind.NAMED,
+                channel -> connect(channel, resolve(target)),
+                "Host: " + target + "\r\n" + authorization);
+    }
+
+    /** For a TCP address on this machine, at which another user may listen. */
+    static AdminClient guessed(HostPort address, TrustedUsers trusted) {
+        HostPort target = reachable(address);
+        Connector connector = channel -> {
+            InetSocketAddress resolved = resolve(target);
+            connect(channel, resolved);
+            trusted.checkListener(resolved);
+        };
+        return new AdminClient(target.toString(), Kind.GUESSED, connector, "Host: " + target + "\r\n");
+    }
+
+    /** For the Unix socket of a process. */
+    static AdminClient at(Path socket, TrustedUsers trusted) {
+        Connector connector = channel -> {
+            AdminSocket.withShortPath(socket, path -> connect(channel, UnixDomainSocketAddress.of(path)));
+            trusted.check(channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user());
+        };
+        return new AdminClient(socket.toString(), Kind.SOCKET, connector, "Host: localhost\r\n");
+    }
+
+    /** A process that listens on all addresses is asked on loopback. */
+    private static HostPort reachable(HostPort address) {
+        String host = switch (address.host()) {
+            case "0.0.0.0" -> "127.0.0.1";
+            case "::" -> "::1";
+            default -> address.host();
+        };
+        return new HostPort(host, address.port());
+    }
+
+    private static InetSocketAddress resolve(HostPort address) throws UnknownHostException {
+        InetSocketAddress resolved = new InetSocketAddress(address.host(), address.port());
+        if (resolved.isUnresolved()) {
+            throw new UnknownHostException(address.host());
+        }
+        return resolved;
+    }
+
+    /** Where the process is asked, for messages. */
+    public String address() {
+        return address;
+    }
+
+    /** What to tell the user about an answer that is not ok. */
+    public String refusal(Reply reply) {
+        if (reply.status() == HttpURLConnection.HTTP_CONFLICT) {
+            // It is about the request, and not about this process.
+            return reply.text();
+        }
+        boolean withheld = reply.status() == HttpURLConnection.HTTP_UNAUTHORIZED && kind == Kind.GUESSED;
+        return address
+                + (withheld
+                        ? " needs a token, and this user finds no socket of the process; run this as its user or with sudo, with the same -c FILE,"
+                                + " or send the token by naming the address with --admin-address"
+                        : " refuses: " + reply.text());
+    }
+
+    /** Throws if no trusted process accepts a connection. */
+    void checkListens() throws IOException {
+        try (SocketChannel channel = open()) {
+            connector.connect(channel);
+        }
+    }
+
+    public Reply get(String target) throws IOException {
+        return get(target, TIMEOUT);
+    }
+
+    /** @param limit for the answer, if it takes longer than most */
+    public Reply get(String target, Duration limit) throws IOException {
+        return send("GET", target, "", limit);
+    }
+
+    public Reply post(String target) throws IOException {
+        return send("POST", target, "", TIMEOUT);
+    }
+
+    /** @param limit for the answer */
+    public Reply patch(String target, String json, Duration limit) throws IOException {
+        return send("PATCH", target, json, limit);
+    }
+
+    /**
+     * @param json the body; empty for none
+     * @param limit for the answer
+     */
+    public Reply send(String method, String target, String json, Duration limit) throws IOException {
+        String content = method.equals("GET")
+                ? ""
+                : "Content-Type: application/json\r\nContent-Length: " + json.getBytes(StandardCharsets.UTF_8).length
+                        + "\r\n";
+        ByteBuffer request = StandardCharsets.UTF_8.encode(
+                method + " " + target + " HTTP/1.0\r\n" + headers + content + "\r\n" + json);
+        try (SocketChannel channel = open()) {
+            connector.connect(channel);
+            long deadline = System.nanoTime() + limit.toNanos();
+            while (request.hasRemaining()) {
+                await(channel, SelectionKey.OP_WRITE, deadline);
+                channel.write(request);
+            }
+            byte[] response = readAll(channel, deadline);
+            Reply reply = parse(response);
+            Optional<AdminClient> socket = reply.status() == HttpURLConnection.HTTP_UNAUTHORIZED
+                            && channel.getRemoteAddress() instanceof InetSocketAddress asked
+                    ? socketNamedIn(response, asked)
+                    : Optional.empty();
+            return socket.isPresent() ? socket.get().send(method, target, json, limit) : reply;
+        }
+    }
+
+    /**
+     * A client for the socket that a process has named when it refused a change. Empty unless a trusted user listens at the address, and the
+     * socket belongs to a process with that address. Otherwise the other end of an SSH tunnel could divert the change to a local process.
+     */
+    private Optional<AdminClient> socketNamedIn(byte[] response, InetSocketAddress asked) {
+        String text = new String(response, StandardCharsets.ISO_8859_1);
+        Matcher header = SOCKET.matcher(text).region(0, text.indexOf(END_OF_HEAD));
+        if (!header.find() || !asked.getAddress().isLoopbackAddress()) {
+            return Optional.empty();
+        }
+        TrustedUsers trusted = new TrustedUsers(List.of());
+        try {
+            trusted.checkListener(asked);
+            return AdminSocket.at(Path.of(URLDecoder.decode(header.group(1), StandardCharsets.UTF_8)))
+                    .filter(socket -> socket.hasAddress(address) || socket.hasAddress(AddressText.of(asked)))
+                    .map(socket -> at(socket.path(), trusted));
+        } catch (IOException | IllegalArgumentException unusable) {
+            return Optional.empty();
+        }
+    }
+
+    private SocketChannel open() throws IOException {
+        return kind == Kind.SOCKET ? SocketChannel.open(StandardProtocolFamily.UNIX) : SocketChannel.open();
+    }
+
+    private static void connect(SocketChannel channel, SocketAddress target) throws IOException {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        channel.configureBlocking(false);
+        for (boolean done = channel.connect(target); !done; done = channel.finishConnect()) {
+            await(channel, SelectionKey.OP_CONNECT, deadline);
+        }
+    }
+
+    private static byte[] readAll(SocketChannel channel, long deadline) throws IOException {
+        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        ByteBuffer piece = ByteBuffer.allocate(READ_BYTES);
+        for (int count = 0; count >= 0; count = channel.read(piece.clear())) {
+            all.write(piece.array(), 0, count);
+            if (all.size() > MAX_RESPONSE_BYTES) {
+                throw new IOException("the answer is too long");
+            }
+            if (count == 0) {
+                await(channel, SelectionKey.OP_READ, deadline);
+            }
+        }
+        return all.toByteArray();
+    }
+
+    private static void await(SocketChannel channel, int operation, long deadline) throws IOException {
+        try (Selector selector = Selector.open()) {
+            channel.register(selector, operation);
+            long millis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
+            if (selector.select(Math.max(1, millis)) == 0) {
+                throw new SocketTimeoutException("no answer in time");
+            }
+        }
+    }
+
+    private static Reply parse(byte[] response) throws IOException {
+        // One character for each byte.
+        String text = new String(response, StandardCharsets.ISO_8859_1);
+        int end = text.indexOf(END_OF_HEAD);
+        Matcher status = STATUS.matcher(text);
+        if (end < 0 || !status.lookingAt()) {
+            throw new IOException(text.isEmpty() ? "the connection was closed" : "the answer is not HTTP");
+        }
+        int start = end + END_OF_HEAD.length();
+        Matcher length = LENGTH.matcher(text).region(0, end);
+        if (length.find() && Integer.parseInt(length.group(1)) > response.length - start) {
+            throw new IOException("the answer is cut off");
+        }
+        return new Reply(
+                Integer.parseInt(status.group(1)),
+                new String(response, start, response.length - start, StandardCharsets.UTF_8).strip());
+    }
+}

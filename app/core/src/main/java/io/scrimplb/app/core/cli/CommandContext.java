@@ -1,0 +1,55 @@
+package io.scrimplb.app.core.cli;
+
+import io.scrimplb.app.core.config.ConfigException;
+import io.scrimplb.app.core.config.ConfigLoader;
+import io.scrimplb.app.core.config.LoadRequest;
+import io.scrimplb.app.core.config.LoadedConfig;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What commands need from the process.
+ *
+ * @param interactive whether the output goes to a terminal
+ */
+public record CommandContext(
+        RoleRunner roles, ConfigLoader loader, PrintWriter out, PrintWriter err, BooleanSupplier interactive) {
+    /** Prints a hint on standard error if a person reads the output. */
+    public void hint(String text) {
+        if (interactive.getAsBoolean()) {
+            err.println(text);
+        }
+    }
+
+    /** Asks the person at the terminal. Only y and yes agree. */
+    public boolean confirms(String question) throws IOException {
+        err.print(question + " [y/N] ");
+        err.flush();
+        String answer = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
+        return answer != null && answer.strip().matches("(?i)y(es)?");
+    }
+
+    /** The configuration, as far as a command needs it to find a running process. */
+    public LoadedConfig locate(ConfigFlags flags) throws ConfigException {
+        LoadRequest request = flags.request(Optional.empty());
+        try {
+            return loader.load(request);
+        } catch (ConfigException failure) {
+            LoadedConfig located = loader.loadToLocate(request, failure);
+            hint("scrimp: note: " + failure.problems().get(0));
+            return located;
+        }
+    }
+
+    /** Logs the warnings about the configuration. */
+    public void logWarnings(LoadedConfig config) {
+        config.skipped().forEach(problem -> LoggerFactory.getLogger("Main").warn("{}", problem));
+        config.warnings().forEach(note -> LoggerFactory.getLogger("Main").warn(note));
+    }
+}

@@ -1,0 +1,127 @@
+package io.scrimplb.app.core.cli;
+
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.TypeConversionException;
+
+/**
+ * Describes commands to the command-line parser. Uses calls instead of annotations, because reading annotations would
+ * take longer than the rest of a command's start.
+ */
+public final class CommandSpecs {
+    private CommandSpecs() {}
+
+    /**
+     * A command with the flag {@code --help}.
+     *
+     * @param description the list of all commands shows only its first line
+     */
+    public static CommandSpec create(String name, String description, Callable<Integer> action, String... footer) {
+        CommandSpec spec = CommandSpec.wrapWithoutInspection(action).name(name);
+        spec.usageMessage().description(description.split("\n", -1)).footer(footer);
+        spec.addOption(OptionSpec.builder("-h", "--help")
+                .usageHelp(true)
+                .description("Shows this help")
+                .build());
+        return spec;
+    }
+
+    /** A command that gets its action by {@link #runs}, after its options exist. */
+    public static CommandSpec create(String name, String description, String... footer) {
+        return create(name, description, new Action(), footer);
+    }
+
+    public static CommandSpec runs(CommandSpec spec, Callable<Integer> action) {
+        ((Action) spec.userObject()).body = action;
+        return spec;
+    }
+
+    /** picocli wants the action when the command is created. */
+    private static final class Action implements Callable<Integer> {
+        private @Nullable Callable<Integer> body;
+
+        @Override
+        public Integer call() throws Exception {
+            return Objects.requireNonNull(body).call();
+        }
+    }
+
+    /**
+     * A command that does nothing without a subcommand, such as {@code scrimp config}.
+     *
+     * @param advice the error message if the subcommand is missing
+     */
+    public static CommandSpec group(String name, String description, String advice, String... footer) {
+        CommandSpec spec = create(name, description, footer);
+        spec.usageMessage().synopsisSubcommandLabel("COMMAND");
+        return runs(spec, () -> {
+            throw new ParameterException(spec.commandLine(), advice);
+        });
+    }
+
+    /** Turns an {@link IllegalArgumentException} of the parser into a usage error. */
+    public static <T> ITypeConverter<T> checked(Function<String, T> parser) {
+        return text -> {
+            try {
+                return parser.apply(text);
+            } catch (IllegalArgumentException bad) {
+                throw new TypeConversionException(oneLine(bad));
+            }
+        };
+    }
+
+    /** The message of an exception in one line. If it has none, the name of its class. */
+    public static String oneLine(Throwable failure) {
+        String message = failure.getMessage();
+        return message == null
+                ? failure.getClass().getSimpleName()
+                : message.replaceAll("\\s*\\R\\s*", " ").strip();
+    }
+
+    /** Adds an option without a value. The result says whether it was given. */
+    public static BooleanSupplier flag(CommandSpec spec, String description, String... names) {
+        OptionSpec option = OptionSpec.builder(names).description(description).build();
+        spec.addOption(option);
+        return () -> Boolean.TRUE.equals(option.getValue());
+    }
+
+    /** Adds the next argument. Those that are not required come last. The result gives its value. */
+    public static Supplier<Optional<String>> argument(CommandSpec spec, String label, boolean required, String description) {
+        PositionalParamSpec argument = PositionalParamSpec.builder()
+                .paramLabel(label)
+                .index(Integer.toString(spec.positionalParameters().size()))
+                .arity(required ? "1" : "0..1")
+                .required(required)
+                .type(String.class)
+                .description(description)
+                .build();
+        spec.addPositional(argument);
+        return () -> Optional.ofNullable(argument.getValue());
+    }
+
+    /** Adds an option whose value stays text, after a parser has accepted it. */
+    public static OptionSpec text(
+            CommandSpec spec, String flag, String label, String description, Function<String, ?> parser) {
+        OptionSpec option = OptionSpec.builder(flag)
+                .paramLabel(label)
+                .type(String.class)
+                .converters(checked(text -> {
+                    Object unused = parser.apply(text);
+                    return text;
+                }))
+                .description(description)
+                .build();
+        spec.addOption(option);
+        return option;
+    }
+}

@@ -1,0 +1,151 @@
+package io.scrimplb.app.core.cli;
+
+import io.scrimplb.app.core.config.ApplicationFlag;
+import io.scrimplb.app.core.config.LoadRequest;
+import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.membership.Role;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** The flags that choose the configuration file and override values of it. */
+public final class ConfigFlags {
+    public static final String APPLICATION = "NAME=TARGET[,DOMAIN[/PATH]]...";
+    public static final String TARGET =
+            "TARGET is a port of this machine, HOST:PORT, a directory that begins with / or ./, or unix:PATH. Add /tcp, /udp, /https, /h2c or /tls after a port for another protocol than http, and @PORT to choose the port that clients use at the load balancer";
+
+    private final CommandSpec command;
+    private final OptionSpec file;
+    private @Nullable OptionSpec join;
+    private @Nullable OptionSpec applications;
+    private @Nullable OptionSpec adminAddress;
+    private @Nullable OptionSpec tunnel;
+    private @Nullable OptionSpec docker;
+    private @Nullable OptionSpec acme;
+
+    /** Adds {@code --config} to a command. */
+    public ConfigFlags(CommandSpec command) {
+        this.command = command;
+        this.file = OptionSpec.builder("-c", "--config", "-config-file")
+                .paramLabel("FILE")
+                .type(Path.class)
+                .description(
+                        "Configuration file, JSON or YAML. Default: scrimp.json or scrimp.yaml, here or in /etc/scrimplb")
+                .build();
+        command.addOption(file);
+    }
+
+    public ConfigFlags withJoin(String description) {
+        join = OptionSpec.builder("--join")
+                .paramLabel("INVITATION|HOST[:PORT]")
+                .type(List.class)
+                .auxiliaryTypes(String.class)
+                .converters(CommandSpecs.checked(Overrides::parseJoin))
+                .description(description)
+                .build();
+        command.addOption(join);
+        return this;
+    }
+
+    public ConfigFlags withApplications() {
+        applications = OptionSpec.builder("--app")
+                .paramLabel(APPLICATION)
+                .type(List.class)
+                .auxiliaryTypes(ApplicationFlag.class)
+                .converters(CommandSpecs.checked(ApplicationFlag::parse))
+                .description("An application of this machine. " + TARGET + ". Repeatable")
+                .build();
+        command.addOption(applications);
+        return this;
+    }
+
+    public ConfigFlags withAcme() {
+        acme = CommandSpecs.text(
+                command,
+                "--acme",
+                "EMAIL",
+                "Serves HTTPS with certificates from Let's Encrypt, or from the configured authority. With this flag you accept its terms",
+                Overrides::parseAcme);
+        return this;
+    }
+
+    public boolean hasAcme() {
+        return value(acme).isPresent();
+    }
+
+    public ConfigFlags withTunnel() {
+        tunnel = OptionSpec.builder("--tunnel")
+                .paramLabel("MODE")
+                .type(String.class)
+                .arity("0..1")
+                .fallbackValue("on")
+                .description(
+                        "Requests come encrypted through connections that this backend makes. MODE is on, auto (unless"
+                                + " the direct way works within a private network; the default with a join token) or off")
+                .build();
+        command.addOption(tunnel);
+        return this;
+    }
+
+    public ConfigFlags withDocker() {
+        docker = OptionSpec.builder("--docker")
+                .paramLabel("LABELS")
+                .type(String.class)
+                .arity("0..1")
+                .fallbackValue("scrimp")
+                .description(
+                        "Announces the containers of Docker or Podman that have labels such as scrimp.domains. LABELS also reads those of traefik, virtual-host, or both with a comma")
+                .build();
+        command.addOption(docker);
+        return this;
+    }
+
+    /** For a command that starts a process. */
+    public ConfigFlags withAdminAddress() {
+        return withAdminAddress("Address for health checks, metrics and status, or 'off'");
+    }
+
+    /** For a command that asks a process. */
+    public ConfigFlags withProcessAddress() {
+        return withAdminAddress(
+                "Admin address of the process to ask. Only this address gets the admin-token. Default: the Unix"
+                        + " socket of the process on this machine, which needs no token");
+    }
+
+    private ConfigFlags withAdminAddress(String description) {
+        adminAddress = OptionSpec.builder("--admin-address")
+                .paramLabel("HOST:PORT")
+                .type(String.class)
+                .converters(CommandSpecs.checked(Overrides::parseAdminAddress))
+                .description(description)
+                .build();
+        command.addOption(adminAddress);
+        return this;
+    }
+
+    public Optional<Path> file() {
+        return value(file);
+    }
+
+    /** The configuration that the flags ask for. */
+    public LoadRequest request(Optional<Role> role) {
+        return new LoadRequest(
+                file(),
+                role,
+                new Overrides(
+                                ConfigFlags.<List<String>>value(join).orElse(List.of()),
+                                ConfigFlags.<List<ApplicationFlag>>value(applications)
+                                        .orElse(List.of()),
+                                value(adminAddress),
+                                value(tunnel))
+                        .withDocker(value(docker))
+                        .withAcme(value(acme)));
+    }
+
+    private static <T> Optional<T> value(@Nullable OptionSpec option) {
+        return option == null ? Optional.empty() : Optional.ofNullable(option.getValue());
+    }
+}

@@ -1,0 +1,132 @@
+package io.scrimplb.app.core.cli;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.Suggestion;
+import io.scrimplb.membership.Role;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** The admin API of the process that a command asks. Errors are a {@link CommandFailure} in one line. */
+public final class ProcessApi {
+    public static final String APPLICATIONS = "/api/v1/applications";
+
+    private static final int NOT_FOUND = 404;
+    /** Other load balancers may have to be asked for the answer. */
+    private static final Duration ANSWER = Duration.ofSeconds(5);
+    /** A change waits until the other load balancers have it. */
+    private static final Duration CHANGE = Duration.ofSeconds(20);
+
+    private final AdminClient client;
+
+    public ProcessApi(AdminClient client) {
+        this.client = client;
+    }
+
+    /** The process that the configuration names. If it does not name a role, the load balancer on this machine or else the backend. */
+    public static ProcessApi find(LoadedConfig loaded) {
+        return one(ProcessSearch.of(loaded), "load balancer or backend");
+    }
+
+    /** The process in this role on this machine, or the one at the configured address. */
+    public static ProcessApi of(LoadedConfig loaded, Role role) {
+        return one(ProcessSearch.of(loaded, role), role == Role.BACKEND ? "backend" : "load balancer");
+    }
+
+    private static ProcessApi one(ProcessSearch search, String what) {
+        return new ProcessApi(search.one()
+                .orElseThrow(() -> new CommandFailure(
+                        ExitCode.FAILURE,
+                        "no " + what + " answers at " + search.places() + "; " + ProcessSearch.ADVICE
+                                + ". 'scrimp doctor' looks for the reason")));
+    }
+
+    public String address() {
+        return client.address();
+    }
+
+    public JsonNode get(String target) {
+        return find(target)
+                .orElseThrow(() -> new CommandFailure(
+                        ExitCode.FAILURE, address() + " does not know " + target + "; it is of an older version"));
+    }
+
+    /** Changes something by a JSON merge patch (RFC 7396), and returns the answer. */
+    public JsonNode patch(String target, JsonNode patch) {
+        return ask(() -> client.patch(target, patch.toString(), CHANGE))
+                .orElseThrow(() -> new CommandFailure(ExitCode.FAILURE, address() + " is no load balancer"));
+    }
+
+    /** Sends a request that only a load balancer takes, and returns the answer. */
+    public JsonNode post(String target, JsonNode body) {
+        return ask(() -> client.send("POST", target, body.toString(), CHANGE))
+                .orElseThrow(() -> new CommandFailure(ExitCode.FAILURE, address() + " is no load balancer"));
+    }
+
+    /** As {@link #post}, without a body. Empty if the process does not have this resource. */
+    public Optional<JsonNode> postIfThere(String target) {
+        return ask(() -> client.send("POST", target, "", CHANGE));
+    }
+
+    /**
+     * What the load balancers know about an application.
+     *
+     * @throws CommandFailure that suggests another name if there is none with this one
+     */
+    public JsonNode application(String name) {
+        return find(APPLICATIONS + "/" + encoded(name))
+                .orElseThrow(() -> unknown(name, get(APPLICATIONS).path("applications")));
+    }
+
+    /** @param applications those that exist, each with its {@code name} */
+    public static CommandFailure unknown(String name, JsonNode applications) {
+        List<String> names = new ArrayList<>();
+        applications.forEach(one -> names.add(one.path("name").asText()));
+        return new CommandFailure(
+                ExitCode.FAILURE,
+                "there is no application " + QuotedText.quote(name) + Suggestion.hint(name, names)
+                        + "; 'scrimp status' lists them");
+    }
+
+    /** A text as a segment of a path or as the value of a parameter. */
+    public static String encoded(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+    }
+
+    /** Empty if the process does not have this resource. */
+    public Optional<JsonNode> find(String target) {
+        return ask(() -> client.get(target, ANSWER));
+    }
+
+    @FunctionalInterface
+    private interface Question {
+        AdminClient.Reply ask() throws IOException;
+    }
+
+    /** Empty if the process does not have this resource. */
+    private Optional<JsonNode> ask(Question question) {
+        try {
+            AdminClient.Reply reply = question.ask();
+            if (reply.status() == NOT_FOUND) {
+                return Optional.empty();
+            }
+            if (!reply.ok()) {
+                throw new CommandFailure(ExitCode.FAILURE, client.refusal(reply));
+            }
+            return Optional.of(reply.json());
+        } catch (JsonProcessingException e) {
+            throw new CommandFailure(ExitCode.FAILURE, address() + " is no load balancer or backend");
+        } catch (IOException e) {
+            throw new CommandFailure(
+                    ExitCode.FAILURE, address() + " does not answer any more (" + IoErrorText.text(e) + ")");
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** What all commands share: their description, their flags, tables, and the connection to a running process. */
+@NullMarked
+package io.scrimplb.app.core.cli;
+
+import org.jspecify.annotations.NullMarked;

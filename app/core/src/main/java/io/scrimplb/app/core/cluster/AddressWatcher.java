@@ -1,0 +1,122 @@
+package io.scrimplb.app.core.cluster;
+
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.membership.Membership;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Watches the address of this host on its own thread. It asks the system regularly, which needs no native code like netlink.
+ */
+public final class AddressWatcher implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(AddressWatcher.class);
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+    /** While all is well. A member that loses its address loses its connections too, and calls {@link #checkSoon} then. */
+    private static final Duration CALM_INTERVAL = Duration.ofSeconds(10);
+
+    private final AdvertisedAddress own;
+    private final BooleanSupplier needed;
+    private final Consumer<InetAddress> moved;
+    /** Whether to tell that no other host can reach this one. */
+    private final boolean judges;
+
+    private final Worker worker = Worker.named("own-address");
+    private volatile @Nullable Problem problem;
+
+    /** Only for the worker. */
+    private Worker.Scheduled next = Worker.Scheduled.NONE;
+
+    private AddressWatcher(AdvertisedAddress own, BooleanSupplier needed, Consumer<InetAddress> moved, boolean judges) {
+        this.own = own;
+        this.needed = needed;
+        this.moved = moved;
+        this.judges = judges;
+    }
+
+    /**
+     * Starts watching the address of a member that joins as a backend.
+     *
+     * @param search finds the best address of this host
+     * @param moved gets each new address, on the watcher's thread
+     */
+    public static AddressWatcher start(
+            Membership member, KnownSeeds seeds, Supplier<Optional<InetAddress>> search, Consumer<InetAddress> moved) {
+        InetAddress first = member.view().self().address().getAddress();
+        boolean elsewhere = !first.isLoopbackAddress() || seeds.hasOtherHosts();
+        BooleanSupplier needed = () -> elsewhere || ClusterAddress.seesOtherHosts(member.view());
+        return new AddressWatcher(AdvertisedAddress.ofThisHost(first, search), needed, moved, true).start();
+    }
+
+    /** As the other one, for a host that need not be reached by others. */
+    static AddressWatcher quiet(AdvertisedAddress own, Consumer<InetAddress> moved) {
+        return new AddressWatcher(own, () -> true, moved, false).start();
+    }
+
+    private AddressWatcher start() {
+        worker.execute(this::check);
+        return this;
+    }
+
+    /** Looks soon, because the network may be back. Returns at once. */
+    public void checkSoon() {
+        worker.execute(this::check);
+    }
+
+    /** Why others cannot reach this host; empty if they can. */
+    public Optional<Problem> problem() {
+        return Optional.ofNullable(problem);
+    }
+
+    private void check() {
+        next.cancel();
+        try {
+            look();
+        } finally {
+            next = worker.after(judges && own.isSettled() ? CALM_INTERVAL : INTERVAL, this::check);
+        }
+    }
+
+    private void look() {
+        if (!needed.getAsBoolean()) {
+            return;
+        }
+        InetAddress before = own.current();
+        Optional<InetAddress> found = own.update(System.nanoTime());
+        if (found.isPresent()) {
+            log.info(
+                    "the address of this host changed to {}; it was {}",
+                    found.get().getHostAddress(),
+                    before.getHostAddress());
+            moved.accept(found.get());
+        }
+        if (judges) {
+            judge();
+        }
+    }
+
+    private void judge() {
+        if (!own.unreachable()) {
+            problem = null;
+        } else if (problem == null) {
+            String text = "no other host can reach this one at " + own.current().getHostAddress()
+                    + ": waiting for a network address";
+            problem = new Problem("address", text, Instant.now());
+            log.warn("{}", text);
+        }
+    }
+
+    @Override
+    public void close() {
+        worker.close();
+    }
+}

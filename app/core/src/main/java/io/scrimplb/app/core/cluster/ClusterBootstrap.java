@@ -1,0 +1,298 @@
+package io.scrimplb.app.core.cluster;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.ScrimpConfig;
+import io.scrimplb.app.core.config.SeedSourceConfig;
+import io.scrimplb.app.core.config.TokenFlags;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.membership.trust.Invitation;
+import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.membership.trust.MachineKey;
+import io.scrimplb.membership.trust.SecretException;
+import io.scrimplb.membership.trust.TrustException;
+import io.scrimplb.seed.Seed;
+import io.scrimplb.seed.SeedException;
+import io.scrimplb.seed.SeedProvider;
+import io.scrimplb.seed.address.HostAddresses;
+import io.scrimplb.seed.io.Backoff;
+import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the way into the cluster for a process whose configuration has no secret and no token: it redeems an invitation, takes what an
+ * earlier run has saved, or makes the secret of a new cluster. Stateless.
+ */
+public final class ClusterBootstrap {
+    private static final Logger log = LoggerFactory.getLogger(ClusterBootstrap.class);
+    private static final Backoff RETRY = Backoff.ofMillis(500, 10_000);
+
+    /** How long a backend waits for a load balancer that was started on this machine at the same time. */
+    private static final Duration LOCAL_WAIT = Duration.ofSeconds(5);
+
+    private static final Duration LOCAL_PAUSE = Duration.ofMillis(100);
+    private static final String PROVIDER = "provider";
+
+    private ClusterBootstrap() {}
+
+    /**
+     * The configuration with the credential and the seeds that the process has to use. Blocks while no load balancer of an invitation
+     * answers.
+     */
+    public static LoadedConfig complete(LoadedConfig loaded, Role role) throws StartException {
+        ScrimpConfig config = loaded.config();
+        if (config.cluster().secured() && config.cluster().invitation().isEmpty()) {
+            return loaded;
+        }
+        StateDirectory directory = SavedCredential.directory(
+                role == Role.BACKEND
+                        ? StateDirectory.usual()
+                        : config.loadBalancer().tls().statePath(),
+                role);
+        List<SavedCredential> saved = SavedCredential.readAll(directory);
+        Invitation invitation = config.cluster().invitation().orElse(null);
+        if (invitation != null) {
+            Optional<SavedCredential> before = saved.stream()
+                    .filter(one -> one.origin().equals(invitation.id()))
+                    .findFirst();
+            return with(loaded, before.isPresent() ? before.get() : redeem(invitation, config, role, directory));
+        }
+        Optional<SavedCredential> own = saved.stream()
+                .filter(one -> role == Role.BACKEND ? !one.addresses().isEmpty() : one.isComplete())
+                .findFirst();
+        if (own.isPresent()) {
+            return with(loaded, own.get());
+        }
+        if (role == Role.BACKEND) {
+            return besideLoadBalancer(loaded);
+        }
+        return loaded.isSet(PROVIDER) || hasRunOpen(loaded, saved) ? loaded : with(loaded, generate(config, directory));
+    }
+
+    /** The secret with which new tokens are signed on this machine; empty if it has none. */
+    public static Optional<ClusterSecret> presentSecret(ScrimpConfig config) throws StartException {
+        return config.cluster().secret().isPresent()
+                ? rotatedSecret(config, config.cluster().secret().get())
+                : ofLoadBalancer(config).flatMap(SavedCredential::secret);
+    }
+
+    private static Optional<ClusterSecret> rotatedSecret(ScrimpConfig config, ClusterSecret configured)
+            throws StartException {
+        return ofLoadBalancer(config)
+                .filter(saved -> saved.secrets().contains(configured))
+                .flatMap(SavedCredential::secret)
+                .or(() -> Optional.of(configured));
+    }
+
+    /** Backends on other machines may rely on a load balancer whose file has never named a secret. */
+    private static boolean hasRunOpen(LoadedConfig loaded, List<SavedCredential> saved) {
+        var files = new StateDirectory(loaded.config().loadBalancer().tls().statePath()).below(SavedStates.DIRECTORY);
+        try {
+            // With a secret, the mark would be another one.
+            String mark = new JsonTrees()
+                    .readTree(files.read("backends.json").orElse("{}"))
+                    .path("cluster")
+                    .asText();
+            return loaded.file().isPresent()
+                    && saved.isEmpty()
+                    && mark.equals(ClusterSetup.mark(loaded.config().cluster()).text());
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private static SavedCredential generate(ScrimpConfig config, StateDirectory directory) throws StartException {
+        SavedCredential made = SavedCredential.of(
+                        SavedCredential.GENERATED, config.cluster().name())
+                .withSecrets(List.of(ClusterSecret.generate()))
+                .withKey(MachineKey.generate());
+        try {
+            made.write(directory);
+            log.info("made the secret of a new cluster in {}", directory.path());
+        } catch (IOException e) {
+            log.warn(
+                    "the secret of the new cluster cannot be saved in {}: {}; machines that you invite cannot join after a"
+                            + " restart, so set state-dir to a directory that this user can write",
+                    directory.path(),
+                    IoErrorText.text(e));
+        }
+        return made;
+    }
+
+    private static Optional<SavedCredential> ofLoadBalancer(ScrimpConfig config) throws StartException {
+        return SavedCredential.readIfAllowed(
+                        SavedCredential.directory(config.loadBalancer().tls().statePath(), Role.LOAD_BALANCER))
+                .stream()
+                .findFirst()
+                .filter(SavedCredential::isComplete);
+    }
+
+    private static LoadedConfig besideLoadBalancer(LoadedConfig loaded) throws StartException {
+        ScrimpConfig config = loaded.config();
+        if (loaded.isSet(PROVIDER)) {
+            Optional<SavedCredential> local = namesThisHost(config) ? ofLoadBalancer(config) : Optional.empty();
+            return local.isPresent() ? with(loaded, asBackend(local.get()), List.of()) : loaded;
+        }
+        for (long i = 0; i < LOCAL_WAIT.dividedBy(LOCAL_PAUSE); i++) {
+            Optional<SavedCredential> local =
+                    ofLoadBalancer(config).filter(found -> found.local().isPresent());
+            if (local.isPresent()) {
+                SavedCredential found = local.get();
+                return with(loaded, asBackend(found), List.of(found.local().orElseThrow()));
+            }
+            pause(LOCAL_PAUSE);
+        }
+        throw new StartException(
+                StartException.Kind.CONFIGURATION,
+                "this backend belongs to no cluster, and "
+                        + config.loadBalancer().tls().statePath()
+                        + " has no secret of a load balancer of this user; run 'scrimp invite' on a load balancer, and here the"
+                        + " command that it prints");
+    }
+
+    /** A certificate with the id of the load balancer, so that revoking the machine ends both, and no second process holds the secret. */
+    private static SavedCredential asBackend(SavedCredential loadBalancer) throws StartException {
+        MachineKey machine = loadBalancer.key().orElseThrow();
+        MachineKey key = machine.derive("backend on the same machine");
+        Claims any = new Claims(TokenFlags.ANY_DOMAIN, TokenFlags.ANY_PORT);
+        try {
+            byte[] certified =
+                    JoinToken.certify(loadBalancer.secret().orElseThrow(), key.publicKey(), any, machine.id());
+            return SavedCredential.of(key.id(), loadBalancer.cluster()).withToken(JoinToken.of(key, certified));
+        } catch (SecretException e) {
+            throw new StartException(StartException.Kind.FAILED, "cannot make a certificate: " + e.getMessage());
+        }
+    }
+
+    private static boolean namesThisHost(ScrimpConfig config) throws StartException {
+        return configuredSeeds(config).stream()
+                .map(ClusterBootstrap::address)
+                .anyMatch(at -> !at.isUnresolved()
+                        && (at.getAddress().isLoopbackAddress() || HostAddresses.has(at.getAddress())));
+    }
+
+    /** Only those that the configuration lists itself. */
+    private static List<Seed> configuredSeeds(ScrimpConfig config) throws StartException {
+        if (!config.seedSource().provider().equals("manual")) {
+            return List.of();
+        }
+        try (SeedProvider provider = ClusterSetup.seedProvider(config.seedSource())) {
+            return provider.seeds();
+        } catch (SeedException e) {
+            return List.of();
+        }
+    }
+
+    private static InetSocketAddress address(Seed seed) {
+        return new InetSocketAddress(seed.address(), seed.port());
+    }
+
+    private static LoadedConfig with(LoadedConfig loaded, SavedCredential saved) {
+        return with(loaded, saved, saved.addresses());
+    }
+
+    private static LoadedConfig with(LoadedConfig loaded, SavedCredential saved, List<Seed> addresses) {
+        SeedSourceConfig configured = loaded.config().seedSource();
+        ObjectNode manual = JsonNodeFactory.instance.objectNode();
+        addresses.stream().map(Seed::hostPort).forEach(manual.putArray("addresses")::add);
+        SeedSourceConfig seeds = loaded.isSet(PROVIDER) || addresses.isEmpty()
+                ? configured
+                : new SeedSourceConfig("manual", manual, configured.resolver());
+        String name = loaded.isSet("cluster-name") ? loaded.config().cluster().name() : saved.cluster();
+        return loaded.map(config -> config.with(config.cluster().with(name, saved.secret(), saved.token()), seeds));
+    }
+
+    private static SavedCredential redeem(
+            Invitation invitation, ScrimpConfig config, Role role, StateDirectory directory) throws StartException {
+        List<Seed> addresses = Stream.concat(configuredSeeds(config).stream(), invitation.addresses().stream())
+                .distinct()
+                .toList();
+        MachineKey key = MachineKey.generate();
+        try {
+            // The invitation can be used only once.
+            directory.write("probe", "");
+            directory.delete("probe");
+            Enrollment.Answer answer = askUntilAnswered(invitation, addresses, role, key);
+            var saved = new SavedCredential(
+                    invitation.id(),
+                    answer.cluster(),
+                    answer.name(),
+                    answer.secrets(),
+                    role == Role.BACKEND
+                            ? Optional.of(JoinToken.of(key, answer.certificate().orElse(new byte[0])))
+                            : Optional.empty(),
+                    role == Role.BACKEND ? Optional.empty() : Optional.of(key),
+                    addresses,
+                    Optional.empty());
+            saved.write(directory);
+            log.info("the invitation is accepted; this machine keeps its credential in {}", directory.path());
+            return saved;
+        } catch (IOException e) {
+            throw new StartException(
+                    StartException.Kind.CONFIGURATION,
+                    "the credential of this machine cannot be saved in " + directory.path() + ": " + IoErrorText.text(e)
+                            + "; set STATE_DIRECTORY to a directory that this user can write");
+        } catch (SecretException e) {
+            throw new StartException(
+                    StartException.Kind.FAILED,
+                    "the answer to the invitation cannot be read; upgrade the older of the two machines");
+        }
+    }
+
+    /** One refusal does not end the round, because a load balancer that is cut off may not know the invitation. */
+    private static Enrollment.Answer askUntilAnswered(
+            Invitation invitation, List<Seed> addresses, Role role, MachineKey key) throws StartException {
+        for (int round = 1; ; round++) {
+            String refusal = "";
+            String foreign = "";
+            List<String> silent = new ArrayList<>();
+            for (Seed seed : addresses) {
+                try {
+                    return Enrollment.ask(
+                            address(seed), invitation.enrollmentClient(), role, ClusterSetup.hostName(), key);
+                } catch (Enrollment.RefusedException e) {
+                    refusal = refusal.isEmpty() ? String.valueOf(e.getMessage()) : refusal;
+                } catch (TrustException e) {
+                    foreign = "the invitation is for another cluster than the one at " + seed.hostPort()
+                            + "; run 'scrimp invite' there for a new one";
+                } catch (IOException e) {
+                    silent.add(seed.hostPort() + " (" + IoErrorText.text(e) + ")");
+                }
+            }
+            if (!refusal.isEmpty() || silent.isEmpty()) {
+                throw new StartException(StartException.Kind.CONFIGURATION, refusal.isEmpty() ? foreign : refusal);
+            }
+            if (round == 1) {
+                log.warn(
+                        "no load balancer of the invitation answers at {}; open that port there, or add --join with an"
+                                + " address that this machine reaches; still trying",
+                        String.join(", ", silent));
+            }
+            pause(RETRY.after(round));
+        }
+    }
+
+    private static void pause(Duration time) throws StartException {
+        try {
+            Thread.sleep(time.toMillis());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StartException(StartException.Kind.FAILED, "interrupted");
+        }
+    }
+}

@@ -1,0 +1,160 @@
+package io.scrimplb.app.core.cluster;
+
+import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.app.core.config.ClusterConfig;
+import io.scrimplb.app.core.config.SeedSourceConfig;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.process.jvm.MemoryPlan;
+import io.scrimplb.app.core.process.state.ClusterMark;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Membership;
+import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.MembershipException;
+import io.scrimplb.membership.MembershipSpec;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.jgroups.JGroupsMembership;
+import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.proxy.balance.EndpointTokens;
+import io.scrimplb.seed.SeedConfigException;
+import io.scrimplb.seed.SeedProvider;
+import io.scrimplb.seed.SeedProviders;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Joins the cluster as configured. */
+public final class ClusterSetup {
+    /** Ports that a backend tries after the configured one, since several backends may share a machine. */
+    private static final int BACKEND_PORT_RANGE = 100;
+
+    private static final Logger log = LoggerFactory.getLogger(ClusterSetup.class);
+
+    private ClusterSetup() {}
+
+    public static SeedProvider seedProvider(SeedSourceConfig config) throws StartException {
+        try {
+            return SeedProviders.load().create(config.provider(), config.providerConfig());
+        } catch (SeedConfigException e) {
+            throw new StartException(StartException.Kind.CONFIGURATION, "provider-config: " + e.getMessage());
+        }
+    }
+
+    /** A secret that a person chose is stretched first, which takes up to half a second. */
+    public static Membership join(
+            ClusterIdentity identity, Role role, ClusterAddress placement, SeedProvider seeds, MembershipEvents events)
+            throws StartException {
+        MembershipSpec spec = new MembershipSpec(
+                identity.original().name(),
+                role,
+                identity.name(),
+                placement.bind(),
+                placement.port(),
+                role == Role.BACKEND && placement.port() != 0 ? BACKEND_PORT_RANGE : 0,
+                placement.advertise(),
+                placement.advertisePort(),
+                MemoryPlan.applicationHeapBytes());
+        try {
+            return JGroupsMembership.start(spec, identity.credentials().orElse(null), seeds, events);
+        } catch (MembershipException e) {
+            throw new StartException(
+                    switch (e.reason()) {
+                        case PORT_TAKEN -> StartException.Kind.PORT;
+                        case ADDRESS_REFUSED -> StartException.Kind.CONFIGURATION;
+                        case FAILED -> StartException.Kind.FAILED;
+                    },
+                    String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** The threads that connect this process to the cluster. The map may be extended. */
+    public static Map<String, Executor> threads(@Nullable Membership membership) {
+        Map<String, Executor> threads = new LinkedHashMap<>();
+        if (membership != null) {
+            number(membership.threads(), "cluster thread", threads);
+        }
+        return threads;
+    }
+
+    /** Adds threads with a name and a number each, from 1. */
+    public static void number(List<? extends Executor> threads, String name, Map<String, Executor> to) {
+        for (int i = 0; i < threads.size(); i++) {
+            to.put(name + " " + (i + 1), threads.get(i));
+        }
+    }
+
+    /**
+     * Names of endpoints in cookies. All load balancers of a cluster use the same, so a client may change between them.
+     * Every visitor gets such a cookie, so it must not help to guess the secret.
+     */
+    public static EndpointTokens endpointTokens(ClusterConfig config) {
+        return config.secret()
+                .map(secret -> new EndpointTokens(JdkCrypto.hex(secret.deriveKey("endpoints in cookies"))))
+                .orElse(EndpointTokens.OPEN);
+    }
+
+    /** Identifies a cluster in state files. It reveals 16 bits of a digest of the secret, which do not help to guess it. */
+    public static ClusterMark mark(ClusterConfig config) {
+        return new ClusterMark(
+                config.name(),
+                digest(config.name(), config.secret()),
+                digest(config.name(), config.previousSecret().or(config::secret)));
+    }
+
+    private static String digest(String name, Optional<ClusterSecret> secret) {
+        String text = name + '\n' + secret.map(ClusterSecret::reveal).orElse("");
+        return JdkCrypto.hex(JdkCrypto.sha256(text.getBytes(StandardCharsets.UTF_8)))
+                .substring(0, 4);
+    }
+
+    /**
+     * Tells the operator of a load balancer how backends join it.
+     *
+     * @param self the load balancer's address in the cluster
+     */
+    public static void logJoinCommand(ClusterConfig config, InetSocketAddress self) {
+        String address = AddressText.of(self);
+        if (!config.secured()) {
+            boolean alone = self.getAddress().isLoopbackAddress()
+                    && config.bindAddress().isEmpty();
+            log.warn(ClusterConfig.OPEN_WARNING
+                    + (alone ? "; this machine has no private address, so only backends on it can join" : ""));
+        }
+        log.info(
+                "load balancer ready: cluster \"{}\" at {}; {}",
+                config.name(),
+                address,
+                config.secured()
+                        ? "'scrimp invite' prints the command that adds a machine"
+                        : "a backend joins with: backend --join " + address + " --app NAME=PORT");
+    }
+
+    /** What this process may offer: everything, or what its join token allows. */
+    public static Claims claims(ClusterConfig config) {
+        return config.joinToken().map(token -> token.grant().claims()).orElse(Claims.UNLIMITED);
+    }
+
+    /** Does not ask a name server, which may take seconds without success. */
+    static String hostName() {
+        String fromEnvironment = System.getenv("HOSTNAME");
+        if (fromEnvironment != null && !fromEnvironment.isBlank()) {
+            return fromEnvironment.strip();
+        }
+        try {
+            String fromFile = Files.readString(Path.of("/etc/hostname")).strip();
+            return fromFile.isEmpty() ? "localhost" : fromFile;
+        } catch (IOException e) {
+            return "localhost";
+        }
+    }
+}

@@ -1,0 +1,149 @@
+package io.scrimplb.app.core.cluster;
+
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Membership;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelPort;
+import io.scrimplb.membership.trust.EnrollmentClient;
+import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.membership.trust.MachineKey;
+import io.scrimplb.membership.trust.SecretException;
+import io.scrimplb.membership.trust.TrustException;
+import io.scrimplb.seed.Seed;
+import io.scrimplb.seed.io.Backoff;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the credential of a member up to date. It asks a load balancer as soon as one shows a secret that this member does not know. A
+ * backend with a token also asks after it has joined and once a day: so it gets a credential of its own, and stays in the list of members.
+ * Thread-safe.
+ */
+public final class CredentialRenewal implements AutoCloseable {
+    static final Duration REGULARLY = Duration.ofDays(1);
+
+    private static final Backoff RETRY = Backoff.ofMillis(500, 30_000);
+    private static final Logger log = LoggerFactory.getLogger(CredentialRenewal.class);
+
+    private final ClusterIdentity identity;
+    private final Role role;
+    private final Consumer<Set<String>> revoked;
+    private final Worker worker = Worker.named("credential");
+
+    /** Addresses that are being asked, or that have refused a moment ago. */
+    private final Set<InetSocketAddress> asking = ConcurrentHashMap.newKeySet();
+
+    private volatile @Nullable Membership cluster;
+
+    // Used only by the worker.
+    private int failures;
+    private String logged = "";
+
+    /** Stays the same over attempts, so that an answer that was lost enrolls no second machine. */
+    private @Nullable MachineKey ownKey;
+
+    /** @param revoked gets {@link Enrollment.Answer#revoked}, before this member uses its new credential */
+    public CredentialRenewal(ClusterIdentity identity, Role role, Consumer<Set<String>> revoked) {
+        this.identity = identity;
+        this.role = role;
+        this.revoked = revoked;
+    }
+
+    public static CredentialRenewal ofBackend(ClusterIdentity identity) {
+        return new CredentialRenewal(
+                identity,
+                Role.BACKEND,
+                revoked -> identity.credentials().ifPresent(own -> own.revocations(revoked::contains)));
+    }
+
+    public void start(Membership joined) {
+        cluster = joined;
+        joined.trust().ifPresent(port -> port.onUnknownAuthority(this::unknownAuthority));
+        if (identity.token().isPresent()) {
+            joined.whenJoined(() -> worker.every(Duration.ZERO, this::pause, this::renewRegularly));
+        }
+        viewChanged();
+    }
+
+    /** For a backend, which remembers the load balancers. */
+    public void viewChanged() {
+        if (role == Role.BACKEND && identity.remembersLoadBalancers()) {
+            worker.execute(() -> identity.remember(loadBalancers().stream()
+                    .map(at -> new Seed(at.getAddress().getHostAddress(), at.getPort(), null))
+                    .toList()));
+        }
+    }
+
+    private List<InetSocketAddress> loadBalancers() {
+        Membership joined = cluster;
+        TunnelPort port = joined == null ? null : joined.tunnels().orElse(null);
+        return joined == null || port == null
+                ? List.of()
+                : joined.view().members().stream()
+                        .filter(member -> member.role() == Role.LOAD_BALANCER)
+                        .map(port::addressOf)
+                        .toList();
+    }
+
+    private void unknownAuthority(InetSocketAddress address) {
+        if (asking.add(address)) {
+            worker.execute(() -> {
+                failures = renew(address) ? 0 : failures + 1;
+                worker.after(RETRY.after(Math.max(1, failures)), () -> asking.remove(address));
+            });
+        }
+    }
+
+    private void renewRegularly() {
+        failures = loadBalancers().stream().anyMatch(this::renew) ? 0 : failures + 1;
+    }
+
+    private Duration pause() {
+        return failures == 0 ? REGULARLY : RETRY.after(failures);
+    }
+
+    private boolean renew(InetSocketAddress address) {
+        if (ownKey == null) {
+            ownKey = identity.sharesKey() ? MachineKey.generate() : identity.key();
+        }
+        MachineKey key = ownKey;
+        EnrollmentClient client = identity.token()
+                .map(JoinToken::enrollmentClient)
+                .orElseGet(() -> key.enrollmentClient(identity.secret().orElseThrow()));
+        try {
+            Enrollment.Answer answer = Enrollment.ask(address, client, role, identity.name(), key);
+            revoked.accept(answer.revoked());
+            boolean news = identity.token().isPresent()
+                    ? identity.renewed(JoinToken.of(key, answer.certificate().orElse(new byte[0])))
+                    : identity.renewed(answer.secrets());
+            if (news) {
+                log.info("got a new credential from the load balancer at {}", AddressText.of(address));
+            }
+            return true;
+        } catch (Enrollment.RefusedException e) {
+            String why = String.valueOf(e.getMessage());
+            if (!why.equals(logged)) {
+                logged = why;
+                log.warn("the load balancer at {} gives no new credential: {}", AddressText.of(address), why);
+            }
+        } catch (IOException | TrustException | SecretException e) {
+            // The search for the cluster reports what is wrong with an address.
+            log.debug("no credential from {}: {}", AddressText.of(address), e.toString());
+        }
+        return false;
+    }
+
+    @Override
+    public void close() {
+        worker.close();
+    }
+}

@@ -1,0 +1,272 @@
+package io.scrimplb.app.core.cluster;
+
+import io.scrimplb.app.core.config.ScrimpConfig;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.BackendCondition;
+import io.scrimplb.membership.BrokenLink;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.DrainProgress;
+import io.scrimplb.membership.Inquiry;
+import io.scrimplb.membership.MemberProblems;
+import io.scrimplb.membership.Membership;
+import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.MembershipStats;
+import io.scrimplb.membership.Placement;
+import io.scrimplb.membership.Role;
+import io.scrimplb.seed.SeedProvider;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The membership of a load balancer in a cluster without a secret. Its port listens on one address only. When this host gets
+ * another address, for example because the network started late, the load balancer leaves the cluster and joins it again
+ * there. Backends find it by its seeds, and their applications are served all the time. Thread-safe.
+ */
+public final class MovingMembership implements Membership {
+    private static final Logger log = LoggerFactory.getLogger(MovingMembership.class);
+    private static final long RETRY_MILLIS = 1_000;
+
+    /** Joins the cluster at an address of this host. */
+    interface Joining {
+        Membership at(InetAddress address) throws StartException;
+    }
+
+    private final AdvertisedAddress own;
+    private final Joining joining;
+    private final Runnable moved;
+    /** The thread that the caller watches may end with a membership, so each one is asked through this list. */
+    private final List<FollowingThread> threads = new ArrayList<>();
+    /** Tasks for the time when this member has joined. A membership that ends before that forgets them. */
+    private final List<Once> whenJoined = new CopyOnWriteArrayList<>();
+
+    private volatile Membership current;
+    private volatile boolean closed;
+    private final AddressWatcher watcher;
+
+    MovingMembership(Membership first, AdvertisedAddress own, Joining joining, Runnable moved) {
+        this.current = first;
+        this.own = own;
+        this.joining = joining;
+        this.moved = moved;
+        for (int i = 0; i < first.threads().size(); i++) {
+            threads.add(new FollowingThread(i));
+        }
+        this.watcher = AddressWatcher.quiet(own, this::move);
+    }
+
+    /**
+     * Joins the cluster as {@link ClusterSetup#join} does. The membership moves only if the configuration leaves the address
+     * of the cluster port open.
+     *
+     * @param moved runs after each move
+     */
+    public static Membership join(
+            ScrimpConfig config,
+            ClusterIdentity identity,
+            ClusterAddress place,
+            SeedProvider seeds,
+            MembershipEvents events,
+            Runnable moved)
+            throws StartException {
+        Joining joining = address -> ClusterSetup.join(
+                identity,
+                Role.LOAD_BALANCER,
+                new ClusterAddress(address, place.port(), place.advertise(), place.advertisePort()),
+                seeds,
+                events);
+        Membership first = joining.at(place.bind());
+        Optional<Supplier<Optional<InetAddress>>> search =
+                config.cluster().secured() ? Optional.empty() : ClusterAddress.search(config);
+        return search.<Membership>map(found ->
+                        new MovingMembership(first, AdvertisedAddress.ofThisHost(place.bind(), found), joining, moved))
+                .orElse(first);
+    }
+
+    /**
+     * Blocks until this member has joined, however often the address changes meanwhile, or until {@link #close}. On the
+     * watcher's thread.
+     */
+    private synchronized void move(InetAddress address) {
+        if (closed) {
+            return;
+        }
+        current.close();
+        InetAddress place = address;
+        String logged = "";
+        while (!closed) {
+            String fault = join(place);
+            threads.forEach(FollowingThread::repeat);
+            if (fault == null) {
+                whenJoined.forEach(current::whenJoined);
+                moved.run();
+                return;
+            }
+            if (!fault.equals(logged)) {
+                log.warn("{}; trying again", fault);
+                logged = fault;
+            }
+            await();
+            place = own.update(System.nanoTime()).orElse(place);
+        }
+    }
+
+    /** Returns why it failed, or null. */
+    private @Nullable String join(InetAddress address) {
+        try {
+            current = joining.at(address);
+            return null;
+        } catch (StartException | RuntimeException | OutOfMemoryError e) {
+            // All of them, because nobody else would try again.
+            return String.valueOf(e.getMessage());
+        }
+    }
+
+    private void await() {
+        try {
+            wait(RETRY_MILLIS);
+        } catch (InterruptedException e) {
+            closed = true;
+        }
+    }
+
+    /** Runs a task only the first time. */
+    private static final class Once implements Runnable {
+        private final Runnable task;
+        private final AtomicBoolean begun = new AtomicBoolean();
+
+        Once(Runnable task) {
+            this.task = task;
+        }
+
+        @Override
+        public void run() {
+            if (begun.compareAndSet(false, true)) {
+                task.run();
+            }
+        }
+    }
+
+    /**
+     * Runs tasks on a thread of the present membership, and the last one again after a move, because it may be lost.
+     * Between two memberships there is no thread that could hang, so the caller runs them.
+     */
+    private final class FollowingThread implements Executor {
+        private final int index;
+        private volatile Runnable last = () -> {};
+
+        FollowingThread(int index) {
+            this.index = index;
+        }
+
+        @Override
+        public void execute(Runnable task) {
+            last = task;
+            try {
+                current.threads().get(index).execute(task);
+            } catch (RejectedExecutionException ended) {
+                task.run();
+            }
+        }
+
+        void repeat() {
+            execute(last);
+        }
+    }
+
+    @Override
+    public List<Executor> threads() {
+        return List.copyOf(threads);
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        watcher.close();
+        synchronized (this) {
+            current.close();
+        }
+    }
+
+    @Override
+    public ClusterView view() {
+        return current.view();
+    }
+
+    @Override
+    public boolean joined() {
+        return current.joined();
+    }
+
+    @Override
+    public Optional<String> whyIsolated() {
+        return current.whyIsolated();
+    }
+
+    @Override
+    public List<BrokenLink> brokenLinks() {
+        return current.brokenLinks();
+    }
+
+    @Override
+    public void whenJoined(Runnable task) {
+        Once once = new Once(task);
+        whenJoined.add(once);
+        current.whenJoined(once);
+    }
+
+    @Override
+    public void announce(Announcement announcement) {
+        current.announce(announcement);
+    }
+
+    @Override
+    public void send(String loadBalancerId, String topic, String content) {
+        current.send(loadBalancerId, topic, content);
+    }
+
+    @Override
+    public void report(String backendId, List<String> problems) {
+        current.report(backendId, problems);
+    }
+
+    @Override
+    public void condition(BackendCondition condition) {
+        current.condition(condition);
+    }
+
+    @Override
+    public void problems(MemberProblems problems) {
+        current.problems(problems);
+    }
+
+    @Override
+    public void progress(String backendId, DrainProgress progress) {
+        current.progress(backendId, progress);
+    }
+
+    @Override
+    public void inquire(String loadBalancerId, Inquiry inquiry) {
+        current.inquire(loadBalancerId, inquiry);
+    }
+
+    @Override
+    public void answer(String memberId, Placement placement) {
+        current.answer(memberId, placement);
+    }
+
+    @Override
+    public MembershipStats stats() {
+        return current.stats();
+    }
+}

@@ -1,0 +1,54 @@
+package io.scrimplb.app.core.cluster;
+
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What load balancers refuse of this backend's announcement. Logs each new line once, and once when nothing is refused
+ * any more. Thread-safe.
+ */
+public final class RefusalReports {
+    private static final Logger log = LoggerFactory.getLogger(RefusalReports.class);
+
+    /** By the id of the load balancer, the latest report last. */
+    private final Map<String, Problems> reports = new LinkedHashMap<>(4, 1, true);
+
+    /** Takes the complete list of a load balancer; empty if nothing is refused. */
+    public synchronized void reported(Member loadBalancer, List<String> problems) {
+        Set<String> logged = problems().stream().map(Problem::message).collect(Collectors.toCollection(HashSet::new));
+        problems.stream()
+                .filter(logged::add)
+                .forEach(line -> log.warn("load balancer {}: {}", loadBalancer.name(), line));
+        Subject subject = new Subject("load balancer", loadBalancer.name());
+        Problems.Change change = reports.computeIfAbsent(loadBalancer.id(), id -> new Problems())
+                .set(problems.stream()
+                        .map(line -> new Problem(subject, line, Instant.now()))
+                        .toList());
+        if (!change.ended().isEmpty() && problems().isEmpty()) {
+            log.info("load balancer {}: nothing is refused any more", loadBalancer.name());
+        }
+    }
+
+    /** Forgets load balancers that left. */
+    public synchronized void viewChanged(ClusterView view) {
+        reports.keySet().removeIf(id -> view.member(id).isEmpty());
+    }
+
+    public synchronized List<Problem> problems() {
+        return reports.values().stream()
+                .flatMap(report -> report.get().stream())
+                .toList();
+    }
+}

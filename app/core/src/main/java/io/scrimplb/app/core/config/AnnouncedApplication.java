@@ -1,0 +1,112 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.core.certificates.CertificateChains;
+import io.scrimplb.app.core.certificates.Pem;
+import io.scrimplb.app.core.certificates.PemException;
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.ConfigNode;
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.schema.ConfigNode.Scalar;
+import io.scrimplb.app.model.schema.DocumentParser;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.SchemaReader;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.schema.ValueType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.wire.WireLimits;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * An application as its server announces it to the admin API: the keys of {@code backend-config.applications}, and {@code
+ * address}. Its author is not trusted: it can use neither files nor environment variables of this host, so {@code ca} is
+ * the certificates themselves.
+ *
+ * @param address address of the application; empty for the one that the request came from
+ */
+public record AnnouncedApplication(ApplicationConfig application, Optional<InetAddress> address) {
+    private static final String BODY = "body";
+
+    private static final Key<InetAddress> ADDRESS = Key.of(
+            "address",
+            NetworkTypes.ADDRESS,
+            "Address of the application. Default: the one that the request comes from.");
+
+    private static final ObjectType TYPE =
+            ApplicationSchema.withCommon(ApplicationSchema.NAME, ApplicationSchema.APPLICATION_PORT, ADDRESS);
+
+    private static final ScalarType<PemTypes.Authorities> CERTIFICATES =
+            new ScalarType<>("certificates in PEM format", text -> {
+                try {
+                    String pem = Pem.of(CertificateChains.authorities(text));
+                    if (pem.length() <= WireLimits.CA_CHARS) {
+                        return new PemTypes.Authorities(Path.of(""), pem);
+                    }
+                } catch (PemException bad) {
+                    throw new BadValueException("must be the certificates themselves in PEM format, not a file name");
+                }
+                throw new BadValueException("has more than " + WireLimits.CA_CHARS / 1024 + " KiB of certificates");
+            });
+
+    /**
+     * Reads a request.
+     *
+     * @param name of the application, which the body may repeat
+     * @param json an object
+     */
+    public static AnnouncedApplication read(String name, String json) throws ConfigException {
+        ProblemList problems = new ProblemList();
+        if (json.isBlank()) {
+            problems.add(
+                    ValueOrigin.DEFAULT,
+                    "",
+                    "the body is empty; send an application, at least {\"application-port\": 8080}");
+            throw new ConfigException(problems.list());
+        }
+        Optional<Values> read = new DocumentParser(BODY, problems)
+                .parse(json, false)
+                .map(node -> Substitution.withoutEnvironment(problems).apply(node))
+                .map(node -> named(name, node, problems))
+                .flatMap(node -> new SchemaReader(problems, AnnouncedApplication::typeOf).read(TYPE, node, ""));
+        read.ifPresent(values -> new ConfigChecks(problems).checkApplications(List.of(values)));
+        if (!problems.isEmpty() || read.isEmpty()) {
+            throw new ConfigException(problems.list());
+        }
+        return new AnnouncedApplication(
+                ApplicationSchema.toConfig(read.get(), AllowedDirs.ANY),
+                read.get().find(ADDRESS));
+    }
+
+    private static ConfigNode named(String name, ConfigNode node, ProblemList problems) {
+        if (!(node instanceof Mapping mapping)) {
+            return node;
+        }
+        String key = ApplicationSchema.NAME.name();
+        Scalar own = Scalar.of(ValueOrigin.DEFAULT, name);
+        ConfigNode.Entry written = mapping.entries().get(key);
+        if (written != null
+                && !(written.value() instanceof Scalar scalar && scalar.text().equals(name))) {
+            problems.add(
+                    written.keyOrigin(),
+                    key,
+                    "differs from " + QuotedText.quote(name) + " in the path; remove it here, or correct the path");
+        }
+        Map<String, ConfigNode.Entry> entries = new LinkedHashMap<>(mapping.entries());
+        entries.put(key, new ConfigNode.Entry(own.origin(), own));
+        return new Mapping(mapping.origin(), entries);
+    }
+
+    /** For authors who may name no file of this host. */
+    static ValueType<?> typeOf(Key<?> key, Values siblings) {
+        return key.name().equals(ApplicationSchema.CA.name()) ? CERTIFICATES : key.type();
+    }
+}

@@ -1,0 +1,384 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.ConfigNode;
+import io.scrimplb.app.model.schema.ConfigNode.Sequence;
+import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.schema.DocumentParser;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.SchemaReader;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.schema.ValueType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.wire.WireLimits;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * A directory of application files: {@code *.scrimp.json} and {@code *.scrimp.yaml}, each with one application or a
+ * list of them. Ignores files whose name starts with a dot, because editors and tools use such names for unfinished
+ * files.
+ *
+ * <p>People who may write to the directory may deploy applications, but may not read everything that this process can
+ * read. So the files cannot use environment variables or links to other places (see {@link ContainedFile}), and of a
+ * {@code ca} file only the certificates are read. Error pages must be in the directory. Thread-safe.
+ */
+public final class ApplicationDirectory {
+    /** Limit for the number of files. More are a sign of a wrong directory. */
+    public static final int MAX_FILES = 1000;
+    /**
+     * Size limit for a file, enough for about 400 applications. Reading a file takes up to 60 times its size in memory,
+     * here 8 MiB, and a small backend has a heap of 32 MiB.
+     */
+    static final int MAX_FILE_BYTES = 128 * 1024;
+    /** Size limit for all files together. More could not be announced. */
+    static final int MAX_BYTES = WireLimits.MESSAGE_BYTES;
+
+    /** Limit for warnings, because each is a line in the log. */
+    private static final int MAX_NOTES = 100;
+
+    private final Path directory;
+    private final AllowedDirs allowed;
+    private final List<String> allowedUnits;
+
+    /** One whose files may name no directory, no socket and no unit. */
+    public ApplicationDirectory(Path directory) {
+        this(directory, List.of(), List.of());
+    }
+
+    /**
+     * @param directory need not exist yet
+     * @param allowedDirs within which its files may name directories and sockets
+     * @param allowedUnits the systemd services that they may name
+     */
+    public ApplicationDirectory(Path directory, List<Path> allowedDirs, List<String> allowedUnits) {
+        this.allowedUnits = List.copyOf(allowedUnits);
+        this.allowed = AllowedDirs.of(allowedDirs);
+        this.directory = directory;
+    }
+
+    /**
+     * The content of the directory at one moment.
+     *
+     * @param applications in the order of the file names, one for each endpoint
+     * @param problems errors in files that were skipped, and missing error pages
+     * @param warnings warnings, one line each
+     * @param outdated the applications that go on although their file has a problem, by that file
+     * @param closed the routes of the definitions that were skipped, as in {@link ApplicationConfig#closed}
+     */
+    public record Reading(
+            List<ApplicationConfig> applications,
+            List<ConfigProblem> problems,
+            List<String> warnings,
+            Map<String, List<String>> outdated,
+            List<ApplicationConfig> closed) {
+        public Reading {
+            closed = List.copyOf(closed);
+            applications = List.copyOf(applications);
+            problems = List.copyOf(problems);
+            warnings = List.copyOf(warnings);
+            outdated = Map.copyOf(outdated);
+        }
+
+        public Reading(List<ApplicationConfig> applications, List<ConfigProblem> problems, List<String> warnings) {
+            this(applications, problems, warnings, Map.of(), List.of());
+        }
+
+        /** The problems that may hide an application. */
+        public List<ConfigProblem> errors() {
+            return problems.stream()
+                    .filter(one -> !InlinedFiles.isMissingPage(one))
+                    .toList();
+        }
+    }
+
+    /**
+     * The content of one file. Has no applications if there are other problems than missing error pages.
+     *
+     * @param text what the applications were read from; empty if there are none
+     * @param named other files that it names and that were read
+     * @param closed the routes that can be made out of an invalid file
+     */
+    record FileReading(
+            Path file,
+            String text,
+            List<Path> named,
+            List<Located> applications,
+            List<ConfigProblem> problems,
+            List<String> warnings,
+            List<ApplicationConfig> closed) {
+        FileReading withoutText() {
+            return new FileReading(file, "", named, applications, problems, warnings, closed);
+        }
+    }
+
+    /** An application, and where its name was written. */
+    record Located(ApplicationConfig application, ValueOrigin origin, String path) {
+        /** One for each endpoint. */
+        static List<Located> of(Values values, AllowedDirs allowed) {
+            return ApplicationSchema.toConfigs(values, allowed).stream()
+                    .map(one -> new Located(
+                            one, values.origin(ApplicationSchema.NAME), values.path(ApplicationSchema.NAME)))
+                    .toList();
+        }
+
+        /**
+         * Adds it to the applications of its name, if it is a further endpoint of them.
+         *
+         * @return why it is not; empty if it was added
+         */
+        Optional<String> joinTo(Map<String, List<Located>> byName) {
+            List<Located> same = byName.computeIfAbsent(application.name(), name -> new ArrayList<>());
+            for (Located other : same) {
+                if (!application.isAnotherEndpointOf(other.application)) {
+                    return Optional.of(QuotedText.quote(application.name())
+                            + " is already the name of the application at " + other.origin
+                            + "; rename one, or give both the same routes and different addresses");
+                }
+            }
+            same.add(this);
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * The files in the directory, by name.
+     *
+     * @param warnings warnings about ignored files that look like application files
+     * @param complete false if the directory exists but could not be listed, so that files may be missing here
+     * @param identity differs if another directory takes the place of this one; empty if there is none
+     */
+    record Listing(
+            Map<String, Path> files,
+            List<ConfigProblem> problems,
+            List<String> warnings,
+            boolean complete,
+            String identity) {}
+
+    private static final List<String> ENDINGS = List.of(".json", ".yaml", ".yml");
+    /** The part of a file name before {@code .json} or {@code .yaml}. */
+    private static final String MARK = ".scrimp";
+
+    /** Reads all files. Skips invalid ones and reports them as problems. */
+    public Reading read() {
+        Listing listing = list();
+        List<FileReading> readings =
+                listing.files().values().stream().map(this::read).toList();
+        return combine(readings, listing.problems(), listing.warnings());
+    }
+
+    /** Where a valid file defines an application. Reads the files. */
+    public Optional<ValueOrigin> originOf(String name) {
+        return list().files().values().stream()
+                .flatMap(file -> read(file).applications().stream())
+                .filter(one -> one.application().name().equals(name))
+                .map(Located::origin)
+                .findFirst();
+    }
+
+    public Path path() {
+        return directory;
+    }
+
+    Listing list() {
+        Map<String, Path> files = new TreeMap<>();
+        ProblemList problems = new ProblemList();
+        ValueOrigin origin = new ValueOrigin.InFile(directory.toString(), 0, 0);
+        if (!Files.exists(directory)) {
+            problems.add(origin, "", "no such directory; it is read as soon as it exists");
+            return new Listing(files, problems.list(), List.of(), true, "");
+        }
+        boolean complete = false;
+        SortedSet<String> misnamed = new TreeSet<>();
+        try (DirectoryStream<Path> stream = Files.newDirectoryStream(directory, ApplicationDirectory::isDocument)) {
+            for (Path file : stream) {
+                if (!isCandidate(file)) {
+                    misnamed.add(file.toString());
+                    continue;
+                }
+                if (files.size() == MAX_FILES) {
+                    problems.add(origin, "", "contains more than " + MAX_FILES + " files; the others are ignored");
+                    break;
+                }
+                files.put(String.valueOf(file.getFileName()), file);
+            }
+            complete = true;
+            dropBeyondLimit(files, problems);
+        } catch (DirectoryIteratorException failed) {
+            problems.add(origin, "", "cannot be listed: " + QuotedText.line(IoErrorText.text(failed)));
+        } catch (IOException failed) {
+            problems.add(
+                    origin,
+                    "",
+                    Files.isDirectory(directory)
+                            ? SourceFile.reason(directory.resolve("."), failed)
+                            : "is not a directory");
+        }
+        return new Listing(files, problems.list(), misnamedWarnings(misnamed), complete, identity(directory));
+    }
+
+    /** Keeps the first files by name, so that the result is always the same. */
+    private void dropBeyondLimit(Map<String, Path> files, ProblemList problems) throws IOException {
+        long bytes = 0;
+        for (Map.Entry<String, Path> file : List.copyOf(files.entrySet())) {
+            long size = Files.isRegularFile(file.getValue()) ? Files.size(file.getValue()) : 0;
+            // A file that is too large by itself is refused when it is read.
+            bytes += size > MAX_FILE_BYTES ? 0 : size;
+            if (bytes > MAX_BYTES) {
+                files.remove(file.getKey());
+                problems.add(
+                        new ValueOrigin.InFile(file.getValue().toString(), 0, 0),
+                        "",
+                        "is ignored, because the files before it reach the limit of " + MAX_BYTES / 1024 + " KiB");
+            }
+        }
+    }
+
+    private static String identity(Path directory) {
+        try {
+            return "is "
+                    + Files.readAttributes(directory, BasicFileAttributes.class).fileKey();
+        } catch (IOException gone) {
+            return "";
+        }
+    }
+
+    FileReading read(Path file) {
+        ProblemList problems = new ProblemList();
+        Optional<String> text = SourceFile.read(
+                file,
+                it -> ContainedFile.open(directory, it, MAX_FILE_BYTES),
+                new ValueOrigin.InFile(file.toString(), 0, 0),
+                "",
+                problems);
+        return read(file, text, problems);
+    }
+
+    /** As if the file had this text. */
+    FileReading read(Path file, String text) {
+        return read(file, Optional.of(text), new ProblemList());
+    }
+
+    private FileReading read(Path file, Optional<String> source, ProblemList problems) {
+        String name = file.toString();
+        List<Values> decoded = new ArrayList<>();
+        InlinedFiles inlined = InlinedFiles.within(directory, problems);
+        source.flatMap(text -> new DocumentParser(name, problems).parse(text, DocumentParser.isYaml(name)))
+                .map(node -> Substitution.withoutEnvironment(problems).apply(node))
+                .map(inlined::apply)
+                .ifPresent(root -> decode(root, new SchemaReader(problems, ApplicationDirectory::typeOf), decoded));
+        new ConfigChecks(problems).checkApplications(decoded);
+        decoded.forEach(values -> LocalTargetSchema.checkAllowed(values, allowed, problems));
+        decoded.forEach(values -> SleepSchema.checkAllowed(values, allowedUnits, problems));
+        if (!problems.isEmpty()) {
+            String fileName = String.valueOf(file.getFileName());
+            List<ApplicationConfig> closed = UnreadableDefinitions.in(
+                    source.orElse(""), DocumentParser.isYaml(name), fileName.replaceFirst("\\.scrimp\\.[a-z]+$", ""));
+            return new FileReading(file, "", List.of(), List.of(), problems.list(), List.of(), closed);
+        }
+        List<String> warnings = new ArrayList<>();
+        List<Located> located = new ArrayList<>();
+        List<Path> named = new ArrayList<>(inlined.files());
+        for (Values values : decoded) {
+            ConfigWarnings.ofApplication(values)
+                    .forEach(warning -> warnings.add(QuotedText.printable(name) + ": " + warning));
+            values.find(ApplicationSchema.BACKEND_TLS)
+                    .flatMap(tls -> tls.find(ApplicationSchema.CA))
+                    .ifPresent(authorities -> named.add(authorities.file()));
+            located.addAll(Located.of(values, allowed));
+        }
+        return new FileReading(file, source.orElse(""), named, located, inlined.missingPages(), warnings, List.of());
+    }
+
+    /** If two files have different applications with the same name, the first file wins. */
+    static Reading combine(
+            Collection<FileReading> readings, List<ConfigProblem> listingProblems, List<String> listingNotes) {
+        List<ConfigProblem> problems = new ArrayList<>(listingProblems);
+        List<String> warnings = new ArrayList<>(listingNotes);
+        List<ApplicationConfig> applications = new ArrayList<>();
+        Map<String, List<Located>> byName = new HashMap<>();
+        Map<String, List<String>> outdated = new HashMap<>();
+        List<ApplicationConfig> closed = new ArrayList<>();
+        for (FileReading reading : readings) {
+            closed.addAll(reading.closed());
+            if (!reading.problems().isEmpty() && !reading.applications().isEmpty()) {
+                outdated.put(
+                        reading.file().toString(),
+                        reading.applications().stream()
+                                .map(one -> one.application().name())
+                                .distinct()
+                                .toList());
+            }
+            problems.addAll(reading.problems());
+            warnings.addAll(reading.warnings());
+            for (Located located : reading.applications()) {
+                located.joinTo(byName)
+                        .ifPresentOrElse(
+                                why -> {
+                                    problems.add(new ConfigProblem(
+                                            located.origin(), located.path(), why + "; this one is skipped"));
+                                    closed.add(located.application().closed());
+                                },
+                                () -> applications.add(located.application()));
+            }
+        }
+        return new Reading(
+                applications,
+                ProblemList.shortened(problems),
+                warnings.subList(0, Math.min(warnings.size(), MAX_NOTES)),
+                outdated,
+                closed);
+    }
+
+    /** Reads {@code ca} files with less detailed error messages. */
+    private static ValueType<?> typeOf(Key<?> key, Values siblings) {
+        return key.name().equals(ApplicationSchema.CA.name()) ? PemTypes.GUARDED_AUTHORITIES : key.type();
+    }
+
+    private static void decode(ConfigNode root, SchemaReader reader, List<Values> decoded) {
+        List<ConfigNode> nodes = root instanceof Sequence sequence ? sequence.elements() : List.of(root);
+        for (int i = 0; i < nodes.size(); i++) {
+            String path = root instanceof Sequence ? "[" + i + "]" : "";
+            Optional<Values> values = reader.read(ApplicationSchema.APPLICATION, nodes.get(i), path);
+            values.ifPresent(decoded::add);
+        }
+    }
+
+    private static boolean isCandidate(Path file) {
+        String name = String.valueOf(file.getFileName());
+        return ENDINGS.stream().anyMatch(ending -> name.endsWith(MARK + ending));
+    }
+
+    /** Includes files without {@code .scrimp} in their name, which get a warning. */
+    private static boolean isDocument(Path file) {
+        String name = String.valueOf(file.getFileName());
+        return !name.startsWith(".") && ENDINGS.stream().anyMatch(name::endsWith);
+    }
+
+    /** One line for all files such as {@code wiki.json}, because they may belong to another program. */
+    private static List<String> misnamedWarnings(SortedSet<String> files) {
+        if (files.isEmpty()) {
+            return List.of();
+        }
+        // The first by name, so that the line does not change.
+        String first = files.first();
+        String others = files.size() == 1 ? "" : " (and " + (files.size() - 1) + " more)";
+        return List.of(QuotedText.printable(first) + " is ignored" + others
+                + ": the name of an application file must end in " + MARK + first.substring(first.lastIndexOf('.')));
+    }
+}

@@ -1,0 +1,149 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.core.config.ApplicationDirectory.Reading;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.SavedStates;
+import java.io.IOException;
+import java.nio.file.ClosedWatchServiceException;
+import java.nio.file.FileSystems;
+import java.nio.file.StandardWatchEventKinds;
+import java.nio.file.WatchKey;
+import java.nio.file.WatchService;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Watches an application directory and reports changes of its content within two seconds. Uses file events of the
+ * operating system, and a scan every second for network file systems and containers, which do not report all events.
+ *
+ * <p>The consumer gets the first reading on the thread that calls {@link #start}, before that returns. It gets all
+ * others on the watcher's own daemon thread, one at a time. The watcher does not log problems; they are in the reading.
+ */
+public final class ApplicationDirectoryWatcher implements AutoCloseable {
+    /** Time between two scans if there is no event. */
+    private static final Duration RESCAN = Duration.ofSeconds(1);
+    /** The same while a file seems to be half written. */
+    private static final Duration RESCAN_UNSETTLED = Duration.ofMillis(100);
+    /** Saving a file causes several events. Waits this long for the others. */
+    private static final Duration GATHER = Duration.ofMillis(20);
+
+    private static final Duration CLOSE_WAIT = Duration.ofSeconds(2);
+    private static final Logger LOG = LoggerFactory.getLogger(ApplicationDirectoryWatcher.class);
+
+    private final ApplicationDirectory directory;
+    private final DirectoryScan scan;
+    private final Optional<LastValidFiles> lastValid;
+    private final Consumer<Reading> consumer;
+    private final Optional<WatchService> events;
+    private final Worker worker = Worker.named("application-directory");
+    private @Nullable WatchKey watchKey;
+    /** The last reading that the consumer accepted. */
+    private Reading last;
+
+    private ApplicationDirectoryWatcher(
+            ApplicationDirectory directory, Optional<SavedStates> files, Consumer<Reading> consumer) {
+        this.lastValid = files.map(LastValidFiles::new);
+        this.directory = directory;
+        this.scan = new DirectoryScan(
+                directory,
+                Clock.systemUTC(),
+                lastValid.map(LastValidFiles::read).orElse(Map.of()));
+        this.consumer = consumer;
+        this.events = watchService();
+        register();
+        this.last = scan.scan();
+    }
+
+    /**
+     * Starts to watch a directory, which need not exist yet.
+     *
+     * @param files keep the last valid content of each file for the next start; empty without a state directory
+     */
+    public static ApplicationDirectoryWatcher start(
+            ApplicationDirectory directory, Optional<SavedStates> files, Consumer<Reading> consumer) {
+        ApplicationDirectoryWatcher watcher = new ApplicationDirectoryWatcher(directory, files, consumer);
+        consumer.accept(watcher.last);
+        watcher.worker.every(GATHER, watcher::poll);
+        return watcher;
+    }
+
+    /** Stops watching. Waits up to two seconds for the consumer to finish. */
+    @Override
+    public void close() {
+        // First, because it ends the worker's wait.
+        events.ifPresent(ApplicationDirectoryWatcher::closeQuietly);
+        worker.close(CLOSE_WAIT);
+    }
+
+    /** If the consumer fails, it gets the same reading again after the next scan. */
+    private void poll() {
+        lastValid.ifPresent(files -> files.save(scan.validTexts()));
+        try {
+            await();
+            register();
+        } catch (InterruptedException | ClosedWatchServiceException closed) {
+            return;
+        }
+        Reading reading = scan.scan();
+        if (!reading.equals(last)) {
+            consumer.accept(reading);
+            last = reading;
+        }
+    }
+
+    private void await() throws InterruptedException {
+        Duration pause = scan.isUnsettled() ? RESCAN_UNSETTLED : RESCAN;
+        if (events.isEmpty()) {
+            TimeUnit.MILLISECONDS.sleep(pause.toMillis());
+            return;
+        }
+        WatchKey signalled = events.get().poll(pause.toMillis(), TimeUnit.MILLISECONDS);
+        if (signalled != null) {
+            TimeUnit.MILLISECONDS.sleep(GATHER.toMillis());
+            signalled.pollEvents();
+            signalled.reset();
+        }
+    }
+
+    /** Registers for events, again if the directory was created or replaced. */
+    private void register() {
+        if (events.isEmpty() || (watchKey != null && watchKey.isValid())) {
+            return;
+        }
+        try {
+            watchKey = directory
+                    .path()
+                    .register(
+                            events.get(),
+                            StandardWatchEventKinds.ENTRY_CREATE,
+                            StandardWatchEventKinds.ENTRY_MODIFY,
+                            StandardWatchEventKinds.ENTRY_DELETE);
+        } catch (IOException notThere) {
+            watchKey = null;
+        }
+    }
+
+    private static Optional<WatchService> watchService() {
+        try {
+            return Optional.of(FileSystems.getDefault().newWatchService());
+        } catch (IOException | UnsupportedOperationException none) {
+            LOG.debug("No file events on this system, scanning every second instead: {}", none.toString());
+            return Optional.empty();
+        }
+    }
+
+    private static void closeQuietly(WatchService service) {
+        try {
+            service.close();
+        } catch (IOException ignored) {
+            LOG.debug("Cannot close the watch service: {}", ignored.toString());
+        }
+    }
+}

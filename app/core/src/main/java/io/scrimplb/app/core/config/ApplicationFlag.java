@@ -1,0 +1,194 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.ConfigNames;
+import io.scrimplb.app.model.schema.ConfigNode;
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.schema.ConfigNode.Scalar;
+import io.scrimplb.app.model.schema.ConfigNode.Sequence;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.SchemaReader;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.ApplicationProtocol;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The value of {@code --app} and {@code scrimp add}: {@code NAME=PORT[/PROTOCOL][@LISTEN-PORT][,DOMAIN[/PATH]...]}, such as {@code db=5432/tcp@8500}.
+ * The listen port may also follow a domain, as in {@code blog=8081,blog.example.com@8443}. {@code HOST:PORT} may stand in place of the port. A
+ * directory that begins with {@code /} or {@code ./}, or {@code unix:PATH}, may stand in place of port and protocol.
+ *
+ * @param target the port, {@code HOST:PORT}, an absolute directory, or {@code unix:PATH}
+ * @param protocol empty for the default, http
+ * @param listenPort empty if the load balancer chooses it
+ * @param paths the same on all domains; empty for all paths
+ */
+public record ApplicationFlag(
+        String name,
+        String target,
+        Optional<ApplicationProtocol> protocol,
+        Optional<Integer> listenPort,
+        List<String> domains,
+        List<String> paths) {
+    public ApplicationFlag {
+        domains = List.copyOf(domains);
+        paths = List.copyOf(paths);
+    }
+
+    /** The text that {@link #parse} turns into the same, in any working directory. */
+    public String text() {
+        StringBuilder text = new StringBuilder(name + "=" + target);
+        protocol.ifPresent(named -> text.append('/').append(ConfigNames.of(named)));
+        listenPort.ifPresent(port -> text.append('@').append(port));
+        for (String domain : domains.isEmpty() && !paths.isEmpty() ? List.of("") : domains) {
+            (paths.isEmpty() ? List.of("") : paths)
+                    .forEach(path -> text.append(',').append(domain).append(path));
+        }
+        return text.toString();
+    }
+
+    /**
+     * Checks it as an application of a file.
+     *
+     * @throws IllegalArgumentException if it is invalid; the message is one line
+     */
+    public ApplicationConfig toConfig() {
+        ProblemList problems = new ProblemList();
+        Optional<Values> values = new SchemaReader(problems, (key, siblings) -> key.type())
+                .read(ApplicationSchema.APPLICATION, toNode(new ValueOrigin.Flag(name)), "");
+        values.ifPresent(read -> new ConfigChecks(problems).checkApplications(List.of(read)));
+        if (!problems.isEmpty()) {
+            throw new IllegalArgumentException(problems.list().get(0).toString());
+        }
+        return ApplicationSchema.toConfigs(values.orElseThrow(), AllowedDirs.ANY)
+                .get(0);
+    }
+
+    /**
+     * Parses the flag.
+     *
+     * @throws IllegalArgumentException if it is invalid; the message is one line
+     */
+    public static ApplicationFlag parse(String text) {
+        int equals = text.indexOf('=');
+        if (equals < 0) {
+            throw new IllegalArgumentException(
+                    "expected NAME=PORT[,DOMAIN[/PATH]]... such as blog=8081,blog.example.com, or"
+                            + " NAME=PORT/tcp@LISTEN-PORT such as db=5432/tcp@8500, not " + QuotedText.quote(text));
+        }
+        try {
+            String name = ScalarTypes.NAME.parse(text.substring(0, equals));
+            return new Parts(name, text.substring(equals + 1).split(",", -1)).flag();
+        } catch (BadValueException bad) {
+            throw new IllegalArgumentException(bad.reason(), bad);
+        }
+    }
+
+    Mapping toNode(ValueOrigin origin) {
+        Map<String, ConfigNode> values = new LinkedHashMap<>();
+        values.put(ApplicationSchema.NAME.name(), Scalar.of(origin, name));
+        Key<?> key = target.startsWith("/")
+                ? LocalTargetSchema.FILES
+                : target.contains(":") ? LocalTargetSchema.ADDRESS : ApplicationSchema.APPLICATION_PORT;
+        values.put(key.name(), Scalar.of(origin, target));
+        protocol.ifPresent(
+                named -> values.put(ApplicationSchema.PROTOCOL.name(), Scalar.of(origin, ConfigNames.of(named))));
+        listenPort.ifPresent(
+                port -> values.put(ApplicationSchema.LISTEN_PORT.name(), Scalar.of(origin, Integer.toString(port))));
+        values.put(ApplicationSchema.DOMAINS.name(), Sequence.ofCommaSeparated(String.join(",", domains), origin));
+        if (!paths.isEmpty()) {
+            values.put(ApplicationSchema.PATHS.name(), Sequence.ofCommaSeparated(String.join(",", paths), origin));
+        }
+        return Mapping.of(origin, values);
+    }
+
+    /** Parses the comma-separated parts. The listen port may be in any of them. */
+    private static final class Parts {
+        private final String name;
+        private final String[] parts;
+        private Optional<Integer> listenPort = Optional.empty();
+
+        Parts(String name, String[] parts) {
+            this.name = name;
+            this.parts = parts;
+        }
+
+        ApplicationFlag flag() throws BadValueException {
+            String target = withoutListenPort(parts[0].strip());
+            if (target.startsWith("./")) {
+                target = ScalarTypes.FILE
+                        .parse(target)
+                        .toAbsolutePath()
+                        .normalize()
+                        .toString();
+            }
+            boolean onDisk = target.startsWith("/") || target.startsWith(LocalTargetSchema.UNIX);
+            int slash = onDisk ? -1 : target.indexOf('/');
+            String place = slash < 0 ? target : target.substring(0, slash);
+            String port = onDisk
+                    ? target
+                    : place.contains(":")
+                            ? NetworkTypes.HOST_PORT.parse(place).toString()
+                            : NetworkTypes.PORT.parse(place).toString();
+            Optional<ApplicationProtocol> protocol = slash < 0
+                    ? Optional.empty()
+                    : Optional.of(ApplicationSchema.PROTOCOL_NAME.parse(target.substring(slash + 1)));
+            Map<String, Set<String>> routes = new LinkedHashMap<>();
+            for (int i = 1; i < parts.length; i++) {
+                String part = parts[i].strip();
+                String route = withoutListenPort(part);
+                // In any=80,@8080 the second part has no domain, only the listen port.
+                if (!route.isEmpty() || part.isEmpty()) {
+                    int path = route.indexOf('/');
+                    String domain =
+                            path == 0 ? "" : NetworkTypes.DOMAIN.parse(path < 0 ? route : route.substring(0, path));
+                    routes.computeIfAbsent(domain, first -> new LinkedHashSet<>())
+                            .add(path < 0 ? "/" : ScalarTypes.PATH_PREFIX.parse(route.substring(path)));
+                }
+            }
+            if (Set.copyOf(routes.values()).size() > 1 || (routes.containsKey("") && routes.size() > 1)) {
+                throw new BadValueException(
+                        "an application has the same paths on all its domains; write each path after each domain, or make two applications");
+            }
+            List<String> paths =
+                    routes.values().stream().limit(1).flatMap(Set::stream).toList();
+            routes.remove("");
+            if (protocol.filter(ApplicationProtocol::takesWholePort).isPresent() && listenPort.isEmpty()) {
+                String label = protocol.get().label();
+                throw new BadValueException(
+                        "a " + label + " application needs its own port on the load balancer: write " + name + "="
+                                + port + "/" + label + "@PORT, with a PORT such as 8500");
+            }
+            return new ApplicationFlag(
+                    name,
+                    port,
+                    protocol,
+                    listenPort,
+                    List.copyOf(routes.keySet()),
+                    paths.equals(List.of("/")) ? List.of() : paths);
+        }
+
+        private String withoutListenPort(String part) throws BadValueException {
+            int at = part.indexOf('@');
+            if (at < 0) {
+                return part;
+            }
+            int named = NetworkTypes.PORT.parse(part.substring(at + 1));
+            if (listenPort.isPresent() && listenPort.get() != named) {
+                throw new BadValueException("an application has one listen port, not " + listenPort.get() + " and "
+                        + named + "; use --app twice with two names");
+            }
+            listenPort = Optional.of(named);
+            return part.substring(0, at);
+        }
+    }
+}

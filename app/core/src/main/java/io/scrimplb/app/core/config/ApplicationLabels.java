@@ -1,0 +1,156 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.ConfigNode;
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.schema.ConfigNode.Scalar;
+import io.scrimplb.app.model.schema.ConfigNode.Sequence;
+import io.scrimplb.app.model.schema.DocumentParser;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.SchemaReader;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.schema.ValueType;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.MapType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads an application from the labels of a container. A label is {@code scrimp.} and the full name of a key. Lists are separated by commas,
+ * and objects are written in YAML or JSON, or as one label for each key.
+ *
+ * <p>Labels may come from an image. So they can name no address, no file and no environment variable of this host.
+ */
+public final class ApplicationLabels {
+    /** The first part of each label. */
+    public static final String ROOT = "scrimp";
+
+    /** Limits the recursion. The deepest key has eight parts. */
+    private static final int MAX_PARTS = 16;
+
+    private static final ObjectType TYPE = ApplicationSchema.withCommon(
+            ApplicationSchema.NAME, ApplicationSchema.APPLICATION_PORT, SleepSchema.SLEEP_AFTER);
+
+    private final ValueOrigin origin;
+    private final ProblemList problems = new ProblemList();
+
+    private ApplicationLabels(String container) {
+        this.origin = new ValueOrigin.Container(container);
+    }
+
+    /** @param labels without {@code scrimp.} */
+    public static ApplicationConfig read(String container, Map<String, String> labels) throws ConfigException {
+        return new ApplicationLabels(container).read(labels);
+    }
+
+    private ApplicationConfig read(Map<String, String> labels) throws ConfigException {
+        SortedMap<String, String> plain = new TreeMap<>();
+        labels.forEach((label, value) -> {
+            String key = label.replaceAll("\\[([0-9]+)]", ".$1");
+            String[] parts = key.split("\\.", -1);
+            if (LocalTargetSchema.ADDRESS.matches(parts[0])
+                    || LocalTargetSchema.FILES.matches(parts[0])
+                    || SleepSchema.UNIT.matches(parts[0])) {
+                problem(
+                        Values.join(ROOT, label),
+                        "cannot be a label, because it would lead out of the container; remove it");
+            } else if (parts.length > MAX_PARTS) {
+                problem(Values.join(ROOT, label), "has more than " + MAX_PARTS + " parts");
+            } else if (value.isBlank()) {
+                // Compose leaves an unknown variable empty. Without its domains or its filters, the application would
+                // be open.
+                problem(Values.join(ROOT, label), "is empty; give it a value, or remove it");
+            } else if (plain.put(key, value) != null) {
+                problem(Values.join(ROOT, label), "is set twice; remove one");
+            }
+        });
+        ConfigNode root = node(TYPE, plain, ROOT);
+        Optional<Values> read = problems.isEmpty()
+                ? new SchemaReader(problems, AnnouncedApplication::typeOf).read(TYPE, root, ROOT)
+                : Optional.empty();
+        read.ifPresent(values -> new ConfigChecks(problems).checkApplications(List.of(values)));
+        if (!problems.isEmpty() || read.isEmpty()) {
+            throw new ConfigException(problems.list());
+        }
+        return ApplicationSchema.toConfig(read.get(), AllowedDirs.ANY);
+    }
+
+    /**
+     * @param type null if the key is unknown, which the schema reports
+     * @param below the labels by the rest of their names; the empty name is the value itself
+     */
+    private ConfigNode node(@Nullable ValueType<?> type, SortedMap<String, String> below, String path) {
+        String own = below.get("");
+        if (own != null) {
+            if (below.size() > 1) {
+                problem(path, "is set as a whole and by further labels; use one of the two ways");
+            }
+            return value(type, own, path);
+        }
+        Map<String, SortedMap<String, String>> byPart = new LinkedHashMap<>();
+        below.forEach((name, value) -> {
+            // The names of users may have dots.
+            int dot = type instanceof MapType<?> ? -1 : name.indexOf('.');
+            byPart.computeIfAbsent(dot < 0 ? name : name.substring(0, dot), part -> new TreeMap<>())
+                    .put(dot < 0 ? "" : name.substring(dot + 1), value);
+        });
+        if (type instanceof ListType<?> list && byPart.keySet().stream().allMatch(part -> part.matches("[0-9]{1,4}"))) {
+            return new Sequence(
+                    origin,
+                    byPart.entrySet().stream()
+                            .sorted(Comparator.comparingInt(part -> Integer.parseInt(part.getKey())))
+                            .map(part -> node(list.element(), part.getValue(), Values.join(path, part.getKey())))
+                            .toList());
+        }
+        Map<String, ConfigNode> entries = new LinkedHashMap<>();
+        byPart.forEach((part, rest) -> entries.put(part, node(typeOf(type, part), rest, Values.join(path, part))));
+        return Mapping.of(origin, entries);
+    }
+
+    private static @Nullable ValueType<?> typeOf(@Nullable ValueType<?> parent, String part) {
+        if (parent instanceof ListType<?> list && list.single()) {
+            return typeOf(list.element(), part);
+        }
+        if (parent instanceof ObjectType object) {
+            for (Key<?> key : object.keys()) {
+                if (key.matches(part)) {
+                    return key.type();
+                }
+            }
+        }
+        return parent instanceof MapType<?> map ? map.value() : null;
+    }
+
+    private ConfigNode value(@Nullable ValueType<?> type, String text, String path) {
+        boolean brackets =
+                text.stripLeading().startsWith("[") || text.stripLeading().startsWith("{");
+        if (type == null
+                || type instanceof ScalarType<?>
+                || (!brackets
+                        && type instanceof ObjectType object
+                        && object.shorthand().isPresent())) {
+            return Scalar.of(origin, text);
+        }
+        if (!brackets && type instanceof ListType<?> list && list.element() instanceof ScalarType<?>) {
+            return Sequence.ofCommaSeparated(text, origin);
+        }
+        return new DocumentParser(origin + " " + QuotedText.line(path), problems)
+                .parse(text, true)
+                .map(parsed -> parsed.from(origin))
+                .orElseGet(() -> new Scalar(origin, ConfigNode.Kind.REPORTED, ""));
+    }
+
+    private void problem(String path, String message) {
+        problems.add(origin, QuotedText.line(path), message);
+    }
+}

@@ -1,0 +1,226 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.application.ApplicationVersion;
+
+import io.scrimplb.app.model.schema.ConfigNode;
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.schema.JsonText;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.ApplicationOptions.ProxyProtocol;
+import io.scrimplb.membership.ApplicationProtocol;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The keys of an application, in the configuration of a backend or in an application file. */
+final class ApplicationSchema {
+    /** More than any machine has. */
+    private static final long MAX_MEMORY_BYTES = 64L << 40;
+
+    static final Key<String> NAME = Key.of(
+                    "name",
+                    ScalarTypes.NAME,
+                    "Name of the application. Backends that announce the same name share its requests. So do entries with the same name, domains and paths.")
+            .mandatory();
+    static final Key<Integer> LISTEN_PORT = Key.of(
+            "listen-port",
+            NetworkTypes.PORT,
+            "Port on which clients reach the application at the load balancer. Default: its https port if"
+                    + " there are certificates, else its http port. Required for protocol tcp and udp.");
+    static final Key<Integer> APPLICATION_PORT = Key.of(
+                    "application-port",
+                    NetworkTypes.PORT,
+                    "Port on which the application listens on the backend's machine. Required, unless it has files or address, or a filter responds to all requests.")
+            .alias("port");
+    static final ScalarType<ApplicationProtocol> PROTOCOL_NAME =
+            ScalarTypes.choice("protocol", ApplicationProtocol.class);
+    static final Key<ApplicationProtocol> PROTOCOL = Key.of(
+                    "protocol",
+                    PROTOCOL_NAME,
+                    "Protocol that the application speaks. h2c is HTTP/2 in clear text. tls passes TLS connections"
+                            + " on without decrypting them. For udp, see [UDP](../how-to/udp.md).")
+            .defaultsTo("http");
+    static final Key<List<String>> DOMAINS = Key.of(
+                    "domains",
+                    new ListType<>("domains", NetworkTypes.DOMAIN),
+                    "Host names of the application, such as www.example.com or *.example.com. Default: any.")
+            .alias("domain");
+    static final Key<List<String>> PATHS = Key.of(
+                    "paths",
+                    new ListType<>("paths", ScalarTypes.PATH_PREFIX),
+                    "Path prefixes of the application. /admin covers everything below it; there are no patterns.")
+            .defaultsTo("/");
+    static final Key<String> VERSION = Key.of(
+            "version",
+            ScalarTypes.VERSION,
+            "Version of the application, such as 1.4.2. One that is not compatible with the version that serves has to wait. See [Versions](../how-to/versions.md).");
+    static final Key<Integer> WEIGHT = Key.of(
+                    "weight",
+                    ScalarTypes.integer(0, 1000),
+                    "Share of the requests, relative to the weights of the other endpoints. 0 takes no new clients, and keeps sticky ones.")
+            .defaultsTo("100");
+    static final Key<PemTypes.Authorities> CA = Key.of(
+            "ca",
+            PemTypes.AUTHORITIES,
+            "PEM file with the authority that signed the application's certificate. The file is on the same"
+                    + " machine as this setting. If the setting is in application-config-dir, changes of the PEM file"
+                    + " apply without a restart. Default: the authorities that Java trusts.");
+    static final Key<String> SERVER_NAME = Key.of(
+            "server-name",
+            NetworkTypes.EXACT_DOMAIN,
+            "Name that the load balancer asks for (SNI) and that the certificate must have. Default: the"
+                    + " first domain that is not a wildcard, else the address.");
+    static final Key<Boolean> INSECURE = Key.of(
+                    "insecure",
+                    ScalarTypes.BOOLEAN,
+                    "Accepts any certificate. Anyone between the load balancer and the application can then read and"
+                            + " change the traffic.")
+            .defaultsTo("false");
+    static final Key<Values> BACKEND_TLS = Key.of(
+            "backend-tls",
+            ObjectType.optional(CA, SERVER_NAME, INSECURE),
+            "How the load balancer checks the application's certificate. Only for protocol https.");
+    static final Key<ProxyProtocol> PROXY_PROTOCOL = Key.of(
+            "proxy-protocol",
+            ScalarTypes.choice("version", ProxyProtocol.class),
+            "Sends the client's address at the start of each connection to the application (PROXY protocol)."
+                    + " Off by default.");
+    static final Key<Duration> HSTS_MAX_AGE = Key.of(
+                    "max-age",
+                    ScalarTypes.duration(Duration.ZERO, Duration.ofDays(3650)),
+                    "How long browsers remember to use https. 0s makes them forget it.")
+            .mandatory();
+    static final Key<Boolean> HSTS_SUBDOMAINS = Key.of(
+                    "include-subdomains", ScalarTypes.BOOLEAN, "Applies to all subdomains too.")
+            .defaultsTo("false");
+    static final Key<Values> HSTS = Key.of(
+            "hsts",
+            ObjectType.optional(HSTS_MAX_AGE, HSTS_SUBDOMAINS),
+            "Tells browsers to use only https (Strict-Transport-Security). Off by default.");
+
+    static final Key<Double> CPU = Key.of("cpu", ScalarTypes.CORES, "CPU cores that the application needs.");
+    static final Key<Long> MEMORY =
+            Key.of("memory", ScalarTypes.size(1, MAX_MEMORY_BYTES), "Memory that the application needs.");
+    static final Key<Values> RESOURCES = Key.of(
+            "resources", ObjectType.optional(CPU, MEMORY), "Has no effect. What the application needs of its machine.");
+
+    /** Keys of an application on a backend and of one in {@code static-backends}. */
+    private static final List<Key<?>> COMMON = List.of(
+            LISTEN_PORT,
+            PROTOCOL,
+            DOMAINS,
+            PATHS,
+            VERSION,
+            RolloutSchema.COMPATIBLE_WITH,
+            WEIGHT,
+            BACKEND_TLS,
+            PROXY_PROTOCOL,
+            HSTS,
+            RESOURCES);
+
+    /** Keys that need requests, which tcp, tls and udp do not have. */
+    static final List<Key<?>> HTTP_ONLY = Stream.concat(
+                    Stream.of(HSTS),
+                    SettingsSchema.OWN.stream()
+                            .filter(key -> SettingsSchema.names(Setting.Trait.NEEDS_HTTP)
+                                    .contains(key.name())))
+            .toList();
+
+    /** Further keys that udp cannot have. */
+    static final List<Key<?>> NOT_FOR_UDP = Stream.concat(
+                    Stream.of(PROXY_PROTOCOL, SleepSchema.SLEEP_AFTER),
+                    SettingsSchema.OWN.stream()
+                            .filter(key -> SettingsSchema.names(Setting.Trait.NEEDS_CONNECTIONS)
+                                    .contains(key.name())))
+            .toList();
+
+    static final ObjectType APPLICATION = withCommon(
+            NAME,
+            APPLICATION_PORT,
+            LocalTargetSchema.ADDRESS,
+            LocalTargetSchema.FILES,
+            SleepSchema.SLEEP_AFTER,
+            SleepSchema.UNIT);
+
+    /** The type of an application that has all common keys. */
+    static ObjectType withCommon(Key<?>... first) {
+        List<Key<?>> keys = new ArrayList<>(List.of(first));
+        keys.addAll(COMMON);
+        keys.addAll(SettingsSchema.OWN);
+        return new ObjectType(false, keys);
+    }
+
+    private ApplicationSchema() {}
+
+    /** One for each endpoint. */
+    static List<ApplicationConfig> toConfigs(Values values, AllowedDirs allowed) {
+        return LocalTargetSchema.atEachAddress(toConfig(values, allowed), values, allowed);
+    }
+
+    /** Without its {@code address}. */
+    static ApplicationConfig toConfig(Values values, AllowedDirs allowed) {
+        return new ApplicationConfig(
+                ApplicationVersion.nameIn(values.need(NAME)),
+                values.find(LISTEN_PORT),
+                values.find(APPLICATION_PORT).orElse(Application.NO_PORT),
+                values.need(PROTOCOL),
+                values.need(DOMAINS),
+                paths(values),
+                values.find(VERSION).or(() -> ApplicationVersion.versionIn(values.need(NAME))),
+                values.need(WEIGHT),
+                options(values),
+                LocalTargetSchema.toTarget(values, allowed),
+                Optional.empty(),
+                SleepSchema.toConfig(values));
+    }
+
+    /** An empty list means the same as an absent one: all paths. */
+    static List<String> paths(Values values) {
+        List<String> paths = values.need(PATHS);
+        return paths.isEmpty() ? List.of("/") : paths;
+    }
+
+    static ApplicationOptions options(Values values) {
+        return new ApplicationOptions(
+                values.find(BACKEND_TLS)
+                        .map(tls -> new ApplicationOptions.BackendTls(
+                                tls.find(CA).map(PemTypes.Authorities::pem).orElse(null),
+                                tls.find(SERVER_NAME).orElse(null),
+                                tls.need(INSECURE)))
+                        .orElse(null),
+                values.find(PROXY_PROTOCOL).orElse(null),
+                values.find(HSTS)
+                        .map(hsts -> new ApplicationOptions.Hsts(
+                                hsts.need(HSTS_MAX_AGE).toSeconds(), hsts.need(HSTS_SUBDOMAINS)))
+                        .orElse(null),
+                settings(values),
+                values.need(RolloutSchema.COMPATIBLE_WITH));
+    }
+
+    /** The settings as they are announced. An application with files is compressed unless it says otherwise. */
+    static Mapping ownSettings(Values values) {
+        Mapping written = values.written(SettingsSchema.OWN);
+        if (!values.has(LocalTargetSchema.FILES)) {
+            return written;
+        }
+        ConfigNode on = new ConfigNode.Scalar(values.origin(), ConfigNode.Kind.BOOLEAN, "true");
+        return SettingsLayers.merge(written, Mapping.of(values.origin(), Map.of(SettingsSchema.COMPRESS.name(), on)));
+    }
+
+    private static @Nullable String settings(Values values) {
+        Mapping written = ownSettings(values);
+        return written.entries().isEmpty() ? null : JsonText.of(written);
+    }
+}

@@ -1,0 +1,95 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.NamedEndpoint;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** Where an application listens, written as in {@code --app}: a port, {@code HOST:PORT}, {@code unix:PATH} or a directory. */
+public final class ApplicationTarget {
+    private ApplicationTarget() {}
+
+    /**
+     * Checks a target, and writes it as {@link #of} would. A relative directory becomes absolute.
+     *
+     * @throws IllegalArgumentException if it is invalid; the message is one line
+     */
+    public static String parse(String text) {
+        try {
+            if (text.startsWith("./") || text.startsWith("/")) {
+                return ScalarTypes.FILE.parse(text).toAbsolutePath().normalize().toString();
+            }
+            if (text.startsWith(LocalTargetSchema.UNIX)) {
+                return LocalTargetSchema.UNIX + LocalTargetSchema.socket(text);
+            }
+            return (text.contains(":") ? NetworkTypes.HOST_PORT.parse(text) : NetworkTypes.PORT.parse(text)).toString();
+        } catch (BadValueException bad) {
+            throw new IllegalArgumentException(
+                    bad.reason()
+                            + "; a target is a port, HOST:PORT, unix:PATH, or a directory that begins with / or ./",
+                    bad);
+        }
+    }
+
+    /** Whether it is a directory or a socket. */
+    public static boolean isOnDisk(String target) {
+        return target.startsWith("/") || target.startsWith(LocalTargetSchema.UNIX);
+    }
+
+    /** The path of a directory or a socket. */
+    public static Optional<Path> path(String target) {
+        return isOnDisk(target) ? Optional.of(Path.of(target.substring(target.indexOf('/')))) : Optional.empty();
+    }
+
+    /** The target of an endpoint; the name of a container. */
+    public static String of(ApplicationConfig endpoint) {
+        return endpoint.local()
+                .map(LocalTarget::label)
+                .orElseGet(() -> endpoint.toApplication().endpointName());
+    }
+
+    /**
+     * The same application at another target. A directory keeps the settings of the one before.
+     *
+     * @throws IllegalArgumentException if the target is invalid, or does not fit the application
+     */
+    public static ApplicationConfig move(ApplicationConfig application, String text) {
+        String target = parse(text);
+        if (target.startsWith(LocalTargetSchema.UNIX)) {
+            Path socket = Path.of(target.substring(LocalTargetSchema.UNIX.length()));
+            AllowedDirs allowed = application.local().map(LocalTarget::allowed).orElse(AllowedDirs.ANY);
+            return onDisk(application, new LocalTarget.UnixSocket(socket, allowed.with(socket)));
+        }
+        if (target.startsWith("/")) {
+            if (!(application.local().orElse(null) instanceof LocalTarget.Directory before)) {
+                throw new IllegalArgumentException(application.name()
+                        + " serves no files, so it cannot move to a directory; set files in its definition");
+            }
+            // Whoever may write the definition chooses the address of php-fpm, so that must not get more rights.
+            AllowedDirs allowed = before.allowed().with(Path.of(target));
+            return onDisk(
+                    application,
+                    new LocalTarget.Directory(
+                            Path.of(target),
+                            before.index(),
+                            before.fallback(),
+                            before.listing(),
+                            before.php(),
+                            allowed));
+        }
+        int colon = target.lastIndexOf(':');
+        int port = Integer.parseInt(target.substring(colon + 1));
+        Optional<NamedEndpoint> host = colon < 0
+                ? Optional.empty()
+                : Optional.of(
+                        NamedEndpoint.of(target, target.substring(0, colon).replaceAll("[\\[\\]]", "")));
+        return application.at(port, Optional.empty(), host);
+    }
+
+    private static ApplicationConfig onDisk(ApplicationConfig application, LocalTarget target) {
+        return application.at(Application.NO_PORT, Optional.of(target), Optional.empty());
+    }
+}

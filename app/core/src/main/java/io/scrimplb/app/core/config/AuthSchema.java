@@ -1,0 +1,150 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.application.AuthSpec;
+
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.MapType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/** The keys of the filter {@code auth}. */
+final class AuthSchema {
+
+    /** One check at this cost takes about a second. Caddy makes such hashes. */
+    private static final int MAX_COST = 14;
+
+    private static final int MIN_COST = 4;
+
+    /** Each takes up to 11 characters of the URL that leads to the provider. */
+    private static final int MAX_GROUPS = 64;
+
+    private static final ScalarType<String> USER = new ScalarType<>("user name", text -> {
+        if (text.matches("(?! )[^:\\p{Cntrl}]{1,128}(?<! )")) {
+            return text;
+        }
+        throw new BadValueException("is not a user name; use up to 128 characters without a colon");
+    });
+
+    /** No message shows the text, which may be a password. */
+    static final ScalarType<String> HASH = new ScalarType<>("bcrypt hash", text -> {
+        if (!text.matches("\\$2[aby]\\$[0-9]{2}\\$[./A-Za-z0-9]{53}")) {
+            throw new BadValueException(
+                    text.startsWith("$$")
+                            ? "has doubled dollar signs; write the hash with single ones, as in $2b$10$…"
+                            : text.matches("[^:]+:\\$2.*")
+                                    ? "is a whole line of htpasswd; keep only the part after the colon"
+                                    : "is not a bcrypt hash such as $2b$10$…; 'scrimp hash-password' makes one. In a shell,"
+                                            + " put it in single quotes");
+        }
+        int cost = Integer.parseInt(text.substring(4, 6));
+        if (cost < MIN_COST || cost > MAX_COST) {
+            throw new BadValueException("has the cost " + cost + ", but only " + MIN_COST + " to " + MAX_COST
+                    + " are allowed; 'scrimp hash-password' makes another hash");
+        }
+        return text;
+    });
+
+    static final ScalarType<String> EMAIL = new ScalarType<>("address or @domain", text -> {
+        if (text.equals(AuthSpec.EVERYBODY) || text.matches("[^@\\s*]{0,64}@[^@\\s*]{1,255}")) {
+            return text.toLowerCase(Locale.ROOT);
+        }
+        throw new BadValueException(
+                "must be an address such as anna@example.com, or a domain such as @example.com, not "
+                        + QuotedText.quote(text));
+    });
+
+    static final Key<Map<String, String>> USERS = Key.of(
+                    "users",
+                    new MapType<>("names and hashes", USER, HASH),
+                    "Users with the bcrypt hashes of their passwords, from 'scrimp hash-password'. The application gets"
+                            + " the name in Remote-User.")
+            .masked();
+
+    static final Key<String> LOGIN = Key.of(
+                    "login", ScalarTypes.NAME, "Name of one of the load balancer's logins, in place of users.")
+            .protective();
+
+    static final Key<List<String>> EMAILS = Key.of(
+                    "emails",
+                    new ListType<>("addresses and domains", EMAIL),
+                    "With a login by OpenID Connect: verified addresses that may use the application. @example.com"
+                            + " stands for all of that domain, and * for everybody who has an account at the provider.")
+            .protective();
+
+    static final Key<List<String>> GROUPS = Key.of(
+                    "groups",
+                    new ListType<>("groups", ScalarTypes.TEXT),
+                    "With a login by OpenID Connect: groups whose members may use the application. With emails, a user has to fit both.")
+            .protective();
+
+    static final Key<List<X509Certificate>> CLIENT_CA = Key.of(
+                    "client-ca",
+                    PemTypes.CLIENT_AUTHORITIES,
+                    "Authorities of the certificates that clients must have: a file on the same machine as this setting,"
+                            + " or the certificates themselves. The application gets the subject in X-Client-Subject.")
+            .protective();
+
+    static final Key<Values> AUTH = Key.of(
+                    "auth",
+                    ObjectType.optional(USERS, LOGIN, EMAILS, GROUPS, CLIENT_CA).checkedBy(AuthSchema::fault),
+                    "Lets only users in who have a password or a certificate, or whom a login knows.")
+            .protective();
+
+    private AuthSchema() {}
+
+    private static Optional<String> fault(Values auth) {
+        if (auth.has(USERS) && auth.has(LOGIN)) {
+            return Optional.of("has both users and login; remove one");
+        }
+        if (!auth.has(USERS) && !auth.has(LOGIN) && !auth.has(CLIENT_CA)) {
+            return Optional.of("needs users, login or client-ca");
+        }
+        if (auth.has(USERS) && auth.is(USERS, Map::isEmpty)) {
+            return Optional.of("users is empty; add a name with the hash from 'scrimp hash-password'");
+        }
+        for (Key<List<String>> rule : List.of(EMAILS, GROUPS)) {
+            if (auth.has(rule) && !auth.has(LOGIN)) {
+                return Optional.of(rule.name() + " works only with a login; remove it");
+            }
+            if (auth.has(rule) && auth.is(rule, List::isEmpty)) {
+                return Optional.of(rule.name() + " is empty; give it a value, or remove it");
+            }
+        }
+        return auth.is(GROUPS, groups -> groups.size() > MAX_GROUPS)
+                ? Optional.of(
+                        "has more than " + MAX_GROUPS + " groups; make one group for this application at the provider")
+                : Optional.empty();
+    }
+
+    /** With a certificate and a password or login, a client needs both. */
+    static List<FilterSpec> filters(Values auth) {
+        List<FilterSpec> filters = new ArrayList<>();
+        auth.find(CLIENT_CA).map(ClientCertificateSpec::new).ifPresent(filters::add);
+        if (auth.has(USERS) || auth.has(LOGIN)) {
+            filters.add(toSpec(auth));
+        }
+        return filters;
+    }
+
+    private static FilterSpec toSpec(Values auth) {
+        return new AuthSpec(
+                auth.need(USERS),
+                auth.find(LOGIN).orElse(""),
+                auth.need(EMAILS),
+                auth.need(GROUPS),
+                AuthSpec.Scope.UNKNOWN);
+    }
+}

@@ -1,0 +1,125 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.ConfigNode;
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.schema.ConfigNode.Scalar;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.HashKey;
+import io.scrimplb.proxy.spec.RequestCost;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The keys {@code balance} and {@code sticky}. */
+final class BalanceSchema {
+    private static final Pattern HASH_KEY =
+            Pattern.compile("(client|path)|(header|cookie):([!#$%&'*+.^_`|~0-9A-Za-z-]{1,128})");
+
+    /** More than any machine has. */
+    private static final long MAX_MEMORY_BYTES = 64L << 40;
+
+    static final ScalarType<HashKey> HASH_KEY_TYPE =
+            new ScalarType<>("client | path | header:NAME | cookie:NAME", text -> {
+                Matcher matcher = HASH_KEY.matcher(text);
+                if (!matcher.matches()) {
+                    throw new BadValueException(
+                            "must be client, path, header:NAME or cookie:NAME, not " + QuotedText.quote(text));
+                }
+                boolean named = matcher.group(1) == null;
+                String source = matcher.group(named ? 2 : 1).toUpperCase(Locale.ROOT);
+                return new HashKey(HashKey.Source.valueOf(source), named ? matcher.group(3) : "");
+            });
+
+    static final Key<BalancePolicy> POLICY = Key.of("policy", ScalarTypes.choice("policy", policies()), "The policy.")
+            .mandatory();
+    static final Key<HashKey> HASH = Key.of(
+            "key",
+            HASH_KEY_TYPE,
+            "For policy hash: requests with the same value go to the same endpoint. Default: client, its address.");
+    static final Key<String> COST_PATH =
+            Key.of("path", ScalarTypes.PATH_PREFIX, "Only for requests whose path starts with this.");
+    static final Key<String> COST_HEADER = Key.of("header", ScalarTypes.NAME, "Only for requests with this header.");
+    static final Key<Double> COST_CPU =
+            Key.of("cpu", ScalarTypes.CORES, "CPU cores that a request uses.").defaultsTo("0.1");
+    static final Key<Long> COST_MEMORY = Key.of(
+                    "memory", ScalarTypes.size(1, MAX_MEMORY_BYTES), "Memory that a request uses.")
+            .defaultsTo("8m");
+    static final Key<List<Values>> COSTS = Key.of(
+            "costs",
+            new ListType<>("costs", ObjectType.optional(COST_PATH, COST_HEADER, COST_CPU, COST_MEMORY)),
+            "For policy drf: what a request needs while it runs. The first entry that fits a request counts.");
+
+    static final Key<Values> BALANCE = Key.of(
+                    "balance",
+                    ObjectType.withShorthand(POLICY, HASH, COSTS),
+                    "How the load balancer picks an endpoint. See [Balancing](../concepts/balancing.md).")
+            .defaultsTo("p2c");
+    static final Key<Boolean> STICKY = Key.of(
+                    "sticky",
+                    ScalarTypes.BOOLEAN,
+                    "Keeps a client on the endpoint that got its first request, by a cookie. Only for HTTP.")
+            .defaultsTo("false");
+
+    private BalanceSchema() {}
+
+    private static Map<String, BalancePolicy> policies() {
+        Map<String, BalancePolicy> byName = new LinkedHashMap<>();
+        BalancePolicy.ALL.forEach(policy -> byName.put(policy.name(), policy));
+        return byName;
+    }
+
+    /** @param values read with both keys; those that are missing have the built-in defaults */
+    static BalancePolicy policy(Values values) {
+        BalancePolicy chosen = values.find(BALANCE).map(BalanceSchema::chosen).orElse(BalancePolicy.P2C);
+        if (chosen instanceof BalancePolicy.Sticky sticky) {
+            return new BalancePolicy.Sticky(sticky.first(), CookieSchema.cookie(values));
+        }
+        return values.is(STICKY, sticky -> sticky)
+                ? new BalancePolicy.Sticky(chosen, CookieSchema.cookie(values))
+                : chosen;
+    }
+
+    private static BalancePolicy chosen(Values balance) {
+        BalancePolicy policy = balance.need(POLICY);
+        if (policy instanceof BalancePolicy.Hash) {
+            return new BalancePolicy.Hash(balance.find(HASH).orElse(HashKey.CLIENT));
+        }
+        if (policy instanceof BalancePolicy.DominantResource) {
+            return new BalancePolicy.DominantResource(
+                    balance.need(COSTS).stream().map(BalanceSchema::cost).toList());
+        }
+        return policy;
+    }
+
+    /** The parameters that the chosen policy does not use. */
+    static List<Key<?>> unused(Mapping balance) {
+        String policy = balance.find(POLICY, Scalar.class).map(Scalar::text).orElse("");
+        List<Key<?>> unused = new ArrayList<>();
+        if (!policy.equalsIgnoreCase("hash")
+                && balance.find(HASH, ConfigNode.class).isPresent()) {
+            unused.add(HASH);
+        }
+        if (!policy.equalsIgnoreCase("drf")
+                && balance.find(COSTS, ConfigNode.class).isPresent()) {
+            unused.add(COSTS);
+        }
+        return unused;
+    }
+
+    private static RequestCost cost(Values cost) {
+        return new RequestCost(
+                cost.find(COST_PATH), cost.find(COST_HEADER), cost.need(COST_CPU), cost.need(COST_MEMORY));
+    }
+}

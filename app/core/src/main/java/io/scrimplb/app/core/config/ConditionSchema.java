@@ -1,0 +1,151 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.MapType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.AddressRange;
+import io.scrimplb.proxy.spec.Condition;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/** The keys {@code when} and {@code unless} of a filter. */
+final class ConditionSchema {
+    private static final ScalarType<String> SUFFIX = new ScalarType<>("suffix", text -> {
+        if (text.matches("[\\w.~-]{0,63}[\\w~-]")) {
+            return text;
+        }
+        throw new BadValueException(
+                "must be the end of a name, such as .php, without a star or a pattern, not " + QuotedText.quote(text));
+    });
+
+    private static final ScalarType<String> METHOD = new ScalarType<>("method", text -> {
+        if (text.matches("[A-Za-z_-]{1,32}")) {
+            return text.toUpperCase(Locale.ROOT);
+        }
+        throw new BadValueException("must be one method, such as POST, not " + QuotedText.quote(text));
+    });
+
+    private static final ScalarType<String> HEADER_NAME = new ScalarType<>("header name", text -> {
+        if (text.matches("[\\w-]{1,128}")) {
+            return text;
+        }
+        throw new BadValueException("must be the name of a header, not " + QuotedText.quote(text));
+    });
+
+    private static final ScalarType<String> HEADER_VALUE = new ScalarType<>("text", text -> {
+        if (text.matches("\\*|(?![*~^ ])[ -~]{1,1024}(?<! )")) {
+            return text;
+        }
+        throw new BadValueException(
+                "must be a whole value, or its beginning and a *; there are no other patterns, so not "
+                        + QuotedText.quote(text));
+    });
+
+    private static final Key<List<String>> DOMAINS =
+            list("domains", NetworkTypes.DOMAIN, "Host names, such as www.example.com or *.example.com.");
+    private static final Key<List<String>> PATHS =
+            list("paths", ScalarTypes.PATH_PREFIX, "Path prefixes. /admin covers everything below it.");
+    private static final Key<List<String>> EXACT_PATHS = list("exact-paths", ScalarTypes.PATH_PREFIX, "Whole paths.");
+    private static final Key<List<String>> SUFFIXES =
+            list("suffixes", SUFFIX, "Ends of any segment of the path. .php fits /a.php and /a.php/x.");
+    private static final Key<List<String>> METHODS = list("methods", METHOD, "Methods. GET covers HEAD.");
+    private static final Key<List<List<AddressRange>>> CLIENTS =
+            list("clients", ProxyNetworks.TYPE, "Networks and addresses of clients.");
+
+    /** A value may be a key that opens a path without {@code auth}, so viewers do not see it. */
+    private static final Key<Map<String, List<String>>> HEADERS = Key.of(
+                    "headers",
+                    new MapType<>("names and values", HEADER_NAME, new ListType<>("values", HEADER_VALUE)),
+                    "Headers, each with one value or a list. A * at the end of a value stands for any rest.")
+            .masked();
+
+    private static final List<Key<?>> PARTS = List.of(DOMAINS, PATHS, EXACT_PATHS, SUFFIXES, METHODS, CLIENTS, HEADERS);
+    private static final ObjectType CONDITION = new ObjectType(false, PARTS).checkedBy(ConditionSchema::fault);
+
+    static final Key<Values> WHEN = Key.of(
+                    "when",
+                    CONDITION,
+                    "Applies the filters of this entry only to requests that fit all its keys, and one value of each.")
+            .protective();
+    static final Key<List<Values>> UNLESS = Key.of(
+            "unless",
+            new ListType<>("conditions", CONDITION, true),
+            "Skips the filters of this entry for requests that fit this condition, or one of a list.");
+
+    private ConditionSchema() {}
+
+    private static <T> Key<List<T>> list(String name, ScalarType<T> element, String doc) {
+        return Key.of(name, new ListType<>(name.replace('-', ' '), element), doc)
+                .protective();
+    }
+
+    static boolean isCondition(String key) {
+        return WHEN.matches(key) || UNLESS.matches(key);
+    }
+
+    /** An empty part would fit everything or nothing, and a template may have left it so. */
+    private static Optional<String> fault(Values condition) {
+        if (PARTS.stream().noneMatch(condition::has)) {
+            return Optional.of("is empty; add one of "
+                    + String.join(", ", PARTS.stream().map(Key::name).toList()));
+        }
+        return PARTS.stream()
+                .filter(key -> condition.has(key) && condition.is(key, ConditionSchema::isEmpty))
+                .findFirst()
+                .map(key -> key.name() + " is empty; give it a value, or remove it");
+    }
+
+    private static boolean isEmpty(Object value) {
+        return value instanceof Map<?, ?> map
+                ? map.isEmpty() || map.values().stream().anyMatch(ConditionSchema::isEmpty)
+                : ((List<?>) value).isEmpty();
+    }
+
+    /** The {@code when} of an entry of filters. */
+    static Condition when(Values entry) {
+        return entry.find(WHEN).map(ConditionSchema::condition).orElse(Condition.ALWAYS);
+    }
+
+    static List<Condition> unless(Values entry) {
+        return entry.need(UNLESS).stream().map(ConditionSchema::condition).toList();
+    }
+
+    static boolean isUnconditional(Values entry) {
+        return !entry.has(WHEN) && entry.is(UNLESS, List::isEmpty);
+    }
+
+    /**
+     * The keys of an entry's conditions that a connection without requests can never fit.
+     *
+     * @param named whether its client names a host, as with TLS
+     */
+    static List<Key<?>> beyondConnections(Values entry, boolean named) {
+        List<Values> conditions = new ArrayList<>(entry.find(UNLESS).orElse(List.of()));
+        entry.find(WHEN).ifPresent(conditions::add);
+        return PARTS.stream()
+                .filter(key -> !key.equals(CLIENTS) && !(named && key.equals(DOMAINS)))
+                .filter(key -> conditions.stream().anyMatch(condition -> condition.has(key)))
+                .toList();
+    }
+
+    private static Condition condition(Values values) {
+        return new Condition(
+                values.need(DOMAINS),
+                values.need(PATHS),
+                values.need(EXACT_PATHS),
+                values.need(SUFFIXES),
+                values.need(METHODS),
+                ProxyNetworks.texts(values.need(CLIENTS)),
+                values.need(HEADERS));
+    }
+}

@@ -1,0 +1,353 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.model.schema.JsonText;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.membership.wire.SettingsSize;
+import io.scrimplb.membership.wire.WireLimits;
+import io.scrimplb.proxy.filter.FilterChain;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.seed.address.PrivateAddresses;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Checks that values fit each other and the role of the process. Ignores values that are missing. */
+public final class ConfigChecks {
+    /** Entries in one list of filters. */
+    private static final int MAX_FILTERS = 32;
+
+    private static final String NOT_FOR_UDP = "does not work with protocol udp; remove it";
+
+    private final ProblemList problems;
+
+    public ConfigChecks(ProblemList problems) {
+        this.problems = problems;
+    }
+
+    /** @param role the role in which the process starts; empty if it starts none */
+    void check(Values root, Optional<Role> role, List<ConfigSection> sections) {
+        role.ifPresent(wanted -> checkRole(root, wanted));
+        checkProvider(root, ScrimpSchema.PROVIDER, ScrimpSchema.PROVIDER_CONFIG);
+        checkAdmin(root, role);
+        new SecretChecks(problems).check(root, role);
+        checkBindAddress(root, ScrimpSchema.BIND_ADDRESS, SecretChecks.isClosed(root));
+        root.find(ScrimpSchema.ADVERTISE_ADDRESS)
+                .filter(address -> address.isAnyLocalAddress() || address.isMulticastAddress())
+                .ifPresent(address -> problems.add(
+                        root,
+                        ScrimpSchema.ADVERTISE_ADDRESS,
+                        "other members cannot reach " + address.getHostAddress() + "; use an address of this machine"));
+        root.find(ScrimpSchema.LOAD_BALANCER_CONFIG).ifPresent(values -> checkLoadBalancer(values, root, sections));
+        root.find(ScrimpSchema.BACKEND_CONFIG)
+                .flatMap(backend -> backend.find(ScrimpSchema.APPLICATIONS))
+                .ifPresent(this::checkApplications);
+    }
+
+    /** Checks a list of applications. Those with the same name must be endpoints of one application. */
+    void checkApplications(List<Values> applications) {
+        checkApplications(applications, ApplicationSchema.APPLICATION_PORT);
+        if (applications.size() > 1 && problems.isEmpty()) {
+            Map<String, List<ApplicationDirectory.Located>> byName = new HashMap<>();
+            applications.stream()
+                    .flatMap(values -> ApplicationDirectory.Located.of(values, AllowedDirs.ANY).stream())
+                    .forEach(one -> one.joinTo(byName).ifPresent(why -> problems.add(one.origin(), one.path(), why)));
+        }
+    }
+
+    /** @param target the key that says where these applications listen */
+    private void checkApplications(List<Values> applications, Key<?> target) {
+        boolean announced = target.equals(ApplicationSchema.APPLICATION_PORT);
+        Map<String, ValueOrigin> seen = new HashMap<>();
+        for (Values application : applications) {
+            // Invalid filters may have been meant to respond.
+            if (!application.has(target)
+                    && !LocalTargetSchema.isLocal(application)
+                    && application.find(SettingsSchema.OWN_FILTERS).isPresent()
+                    && !FilterSchema.alwaysResponds(application)) {
+                problems.add(application.origin(), application.path(target), "is required");
+            }
+            LocalTargetSchema.check(application, target, problems);
+            checkApplication(application);
+            if (announced) {
+                checkSize(application);
+                SleepSchema.check(application, problems);
+            }
+            application.find(ApplicationSchema.NAME).filter(name -> !announced).ifPresent(name -> {
+                ValueOrigin earlier = seen.putIfAbsent(name, application.origin(ApplicationSchema.NAME));
+                if (earlier != null) {
+                    problems.add(
+                            application,
+                            ApplicationSchema.NAME,
+                            QuotedText.quote(name) + " is already the name of the application at " + earlier);
+                }
+            });
+        }
+    }
+
+    private void checkApplication(Values application) {
+        ApplicationProtocol protocol =
+                application.find(ApplicationSchema.PROTOCOL).orElse(ApplicationProtocol.HTTP);
+        boolean tls = protocol == ApplicationProtocol.TLS;
+        if (protocol.takesWholePort() && !application.has(ApplicationSchema.LISTEN_PORT)) {
+            problems.add(
+                    application.origin(ApplicationSchema.PROTOCOL),
+                    application.path(ApplicationSchema.LISTEN_PORT),
+                    "is required with protocol " + protocol.label() + ", because only the port tells " + protocol
+                            + " applications apart");
+        }
+        if (tls && application.is(ApplicationSchema.DOMAINS, List::isEmpty)) {
+            problems.add(
+                    application.origin(ApplicationSchema.PROTOCOL),
+                    application.path(ApplicationSchema.DOMAINS),
+                    "is required with protocol tls, because only the requested host name tells these applications"
+                            + " apart");
+        }
+        if (application.has(ApplicationSchema.BACKEND_TLS)
+                && application.is(ApplicationSchema.PROTOCOL, named -> named != ApplicationProtocol.HTTPS)) {
+            problems.add(
+                    application,
+                    ApplicationSchema.BACKEND_TLS,
+                    "works only with protocol https; set protocol to https, or remove it");
+        }
+        if (!protocol.usesTcp()) {
+            checkUdp(application);
+        }
+        if (!protocol.isHttp()) {
+            String needsHttp = "works only with HTTP, not with protocol " + (protocol.usesTcp() ? "tcp or tls" : "udp")
+                    + "; remove it";
+            ApplicationSchema.HTTP_ONLY.stream()
+                    .filter(key -> application.has(key) && !key.equals(SettingsSchema.OWN_FILTERS))
+                    .forEach(key -> problems.add(application, key, needsHttp));
+            for (Values entry : application.find(SettingsSchema.OWN_FILTERS).orElse(List.of())) {
+                FilterSchema.HTTP_KINDS.stream()
+                        .filter(entry::has)
+                        .forEach(kind -> problems.add(entry, kind, needsHttp));
+                ConditionSchema.beyondConnections(entry, tls)
+                        .forEach(key -> problems.add(
+                                entry.origin(), entry.path(), "a condition on " + key.name() + " " + needsHttp));
+            }
+        }
+        if (application.is(RolloutSchema.COMPATIBLE_WITH, ranges -> ranges.size() > WireLimits.COMPATIBLE_WITH)) {
+            problems.add(
+                    application,
+                    RolloutSchema.COMPATIBLE_WITH,
+                    "has more than " + WireLimits.COMPATIBLE_WITH + " entries; use ranges such as 2.x");
+        }
+        checkSettings(application, SettingsSchema.OWN_FILTERS);
+        application.find(ApplicationSchema.BACKEND_TLS).ifPresent(options -> {
+            if (options.has(ApplicationSchema.CA) && options.is(ApplicationSchema.INSECURE, Boolean::booleanValue)) {
+                problems.add(
+                        options, ApplicationSchema.INSECURE, "cannot be true together with ca; remove one of the two");
+            }
+        });
+    }
+
+    private void checkUdp(Values application) {
+        List<Key<?>> misfits = new ArrayList<>(ApplicationSchema.NOT_FOR_UDP);
+        if (application.is(ApplicationSchema.DOMAINS, domains -> !domains.isEmpty())) {
+            misfits.add(ApplicationSchema.DOMAINS);
+        }
+        if (application.is(ApplicationSchema.PATHS, paths -> !List.of("/").containsAll(paths))) {
+            misfits.add(ApplicationSchema.PATHS);
+        }
+        misfits.stream().filter(application::has).forEach(key -> problems.add(application, key, NOT_FOR_UDP));
+        application
+                .find(TimeoutSchema.OWN_TIMEOUTS)
+                .filter(own -> own.has(TimeoutSchema.OWN_FIRST_BYTE))
+                .ifPresent(own -> problems.add(own, TimeoutSchema.OWN_FIRST_BYTE, NOT_FOR_UDP));
+    }
+
+    /** Load balancers refuse an announcement with longer settings. Those of static-backends are not announced. */
+    private void checkSize(Values application) {
+        String settings = JsonText.of(ApplicationSchema.ownSettings(application));
+        int length = settings.length() - SettingsSize.pageChars(settings);
+        if (length > WireLimits.SETTINGS_CHARS) {
+            problems.add(
+                    application.origin(),
+                    application.path(),
+                    "its settings from balance to filters have " + length + " characters, but only "
+                            + WireLimits.SETTINGS_CHARS
+                            + " can be announced; shorten them, or write them at the load balancer");
+        }
+    }
+
+    /**
+     * Checks the settings of one application or of all.
+     *
+     * @param filters key of its list of filters
+     */
+    void checkSettings(Values values, Key<List<Values>> filters) {
+        values.find(RolloutSchema.ROLLOUT)
+                .or(() -> values.find(RolloutSchema.OWN_ROLLOUT))
+                .flatMap(rollout -> rollout.find(RolloutSchema.AUTOMATIC))
+                .ifPresent(automatic -> automatic
+                        .find(RolloutSchema.STEPS)
+                        .flatMap(RolloutSchema::fault)
+                        .ifPresent(fault -> problems.add(automatic, RolloutSchema.STEPS, fault)));
+        values.written(List.of(ErrorPageSchema.ERROR_PAGES, ErrorPageSchema.OWN_ERROR_PAGES))
+                .entries()
+                .forEach((name, pages) -> ErrorPageSchema.sizeFault(pages.value())
+                        .ifPresent(fault -> problems.add(pages.keyOrigin(), Values.join(values.path(), name), fault)));
+        checkFilters(values, filters);
+    }
+
+    /** @param key of a list of filters whose values are valid by themselves */
+    private void checkFilters(Values values, Key<List<Values>> key) {
+        if (!problems.isEmpty() || values.need(key).isEmpty()) {
+            return;
+        }
+        if (values.need(key).size() > MAX_FILTERS) {
+            problems.add(
+                    values,
+                    key,
+                    "has more than " + MAX_FILTERS + " entries; one entry can have many networks and headers");
+            return;
+        }
+        for (Values entry : values.need(key)) {
+            for (FilterSpec filter : FilterSchema.filters(entry)) {
+                String fault = FilterChain.fault(filter);
+                if (fault != null) {
+                    problems.add(entry.origin(), entry.path(), QuotedText.printable(fault));
+                }
+            }
+        }
+        String together = problems.isEmpty()
+                ? FilterChain.fault(values.need(key).stream()
+                        .flatMap(entry -> FilterSchema.filters(entry).stream())
+                        .toArray(FilterSpec[]::new))
+                : null;
+        if (together != null) {
+            problems.add(values, key, together);
+        }
+    }
+
+    private void checkRole(Values root, Role role) {
+        boolean loadBalancer = role == Role.LOAD_BALANCER;
+        if (root.is(ScrimpSchema.LB, written -> written != loadBalancer)) {
+            String command = loadBalancer ? "lb" : "backend";
+            String other = loadBalancer ? "backend" : "lb";
+            problems.add(
+                    root,
+                    ScrimpSchema.LB,
+                    "is " + !loadBalancer + ", so this file is for 'scrimp " + other + "' and not for 'scrimp "
+                            + command + "'");
+        }
+        boolean hasCredential = root.has(ScrimpSchema.CLUSTER_SECRET) || root.has(ScrimpSchema.JOIN_TOKEN);
+        if (!loadBalancer && hasCredential && !root.has(ScrimpSchema.PROVIDER) && !root.has(ScrimpSchema.INVITATION)) {
+            problems.add(
+                    root,
+                    ScrimpSchema.PROVIDER,
+                    "is required, so that a backend finds its load balancer: use --join HOST[:PORT], or set provider to"
+                            + " one of manual, file, s3, http, dns");
+        }
+    }
+
+    /** Checks that a seed provider and its settings are given together. */
+    public void checkProvider(Values values, Key<String> type, Key<Values> settings) {
+        boolean configured = values.has(settings);
+        if (!values.has(type)) {
+            if (configured) {
+                problems.add(values, settings, "is set, but provider is not; set provider too");
+            }
+            return;
+        }
+        if (!configured && values.is(type, provider -> !provider.equals("dummy"))) {
+            problems.add(
+                    values.origin(type), values.path(settings), "is required by the provider " + values.need(type));
+        }
+        if (values.is(type, "manual"::equals)) {
+            values.find(settings).ifPresent(this::checkManual);
+        }
+    }
+
+    private void checkManual(Values config) {
+        boolean ip = config.has(ProviderSchema.IP);
+        boolean addresses = config.has(ProviderSchema.ADDRESSES);
+        if (ip && addresses) {
+            problems.add(config, ProviderSchema.IP, "cannot be set together with addresses; remove one of the two");
+        } else if (!ip && !addresses) {
+            problems.add(
+                    config.origin(), config.path(), "the provider manual needs ip or addresses; set one of the two");
+        }
+    }
+
+    private void checkAdmin(Values root, Optional<Role> role) {
+        // Otherwise everybody with this token could do everything here, whatever its role is.
+        if (role.isPresent()
+                && root.is(ScrimpSchema.ADMIN_TOKEN, token -> token.startsWith(ClusterSecret.API_TOKEN_PREFIX))) {
+            problems.add(
+                    root,
+                    ScrimpSchema.ADMIN_TOKEN,
+                    "is a token for clients, which every member with the cluster secret accepts already; remove it, or"
+                            + " set another one that allows everything ('scrimp secret' prints one)");
+        }
+        Optional<HostPort> address = root.find(ScrimpSchema.ADMIN_ADDRESS).flatMap(given -> given);
+        if (address.isPresent()
+                && !NetworkTypes.isLoopback(address.get().host())
+                && !root.has(ScrimpSchema.ADMIN_TOKEN)
+                && !root.is(ScrimpSchema.GENERATE_ADMIN_TOKEN, on -> on)) {
+            problems.add(
+                    root,
+                    ScrimpSchema.ADMIN_ADDRESS,
+                    "other machines can reach " + address.get() + "; set admin-token too, or use 127.0.0.1");
+        }
+    }
+
+    /** Without a secret, everybody who can reach the cluster port can join. */
+    public void checkBindAddress(Values values, Key<InetAddress> key, boolean secured) {
+        if (secured) {
+            return;
+        }
+        values.find(key)
+                .filter(address -> !address.isAnyLocalAddress() && !PrivateAddresses.isPrivate(address))
+                .ifPresent(address -> problems.add(
+                        values,
+                        key,
+                        address.getHostAddress()
+                                + " is a public address, and without a cluster secret anybody could join: set"
+                                + " cluster-secret ('scrimp secret' prints one), or use a private address, such as"
+                                + " that of a VPN"));
+    }
+
+    private void checkLoadBalancer(Values values, Values root, List<ConfigSection> sections) {
+        new TlsChecks(problems).check(values);
+        for (ConfigSection section : sections) {
+            values.find(section.key()).ifPresent(written -> section.check(written, root, problems));
+        }
+        if (values.is(LoadBalancerSchema.ALLOWED_LISTEN_PORTS, List::isEmpty)) {
+            problems.add(
+                    values,
+                    LoadBalancerSchema.ALLOWED_LISTEN_PORTS,
+                    "is empty, so no application could be reached; remove the key to allow 80, 443 and 8000-8999");
+        }
+        values.find(LoginSchema.LOGINS).ifPresent(logins -> LoginSchema.check(logins, problems));
+        values.find(ConsoleSchema.CONSOLE)
+                .filter(console -> problems.isEmpty())
+                .ifPresent(console ->
+                        ConsoleSchema.check(console, LoginSchema.toConfig(values.need(LoginSchema.LOGINS)), problems));
+        checkSettings(values, SettingsSchema.FILTERS);
+        values.find(LoadBalancerSchema.STATIC_BACKENDS).ifPresent(this::checkStaticBackends);
+    }
+
+    /** Checks a list of static backends, whose names must be unique. */
+    void checkStaticBackends(List<Values> backends) {
+        checkApplications(backends, LoadBalancerSchema.ADDRESSES);
+        for (Values backend : backends) {
+            if (backend.has(LoadBalancerSchema.ADDRESSES) && backend.is(LoadBalancerSchema.ADDRESSES, List::isEmpty)) {
+                problems.add(backend, LoadBalancerSchema.ADDRESSES, "is empty; add at least one host:port");
+            }
+        }
+    }
+}

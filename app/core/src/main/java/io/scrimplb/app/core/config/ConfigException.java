@@ -1,0 +1,22 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.ConfigProblem;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** The configuration is invalid. The message has one line for each problem. */
+public final class ConfigException extends Exception {
+    private static final long serialVersionUID = 1;
+
+    private final transient List<ConfigProblem> problems;
+
+    public ConfigException(List<ConfigProblem> problems) {
+        super(problems.stream().map(ConfigProblem::toString).collect(Collectors.joining("\n")));
+        this.problems = List.copyOf(problems);
+    }
+
+    /** Never empty. */
+    public List<ConfigProblem> problems() {
+        return problems;
+    }
+}

@@ -1,0 +1,211 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.ConfigNode;
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.schema.DocumentParser;
+import io.scrimplb.app.model.schema.EffectiveValue;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.SchemaReader;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.schema.Values;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Loads the configuration from flags, environment variables, a file and defaults. Earlier ones override later ones.
+ * Thread-safe.
+ */
+public final class ConfigLoader {
+    /** The first of these files that exists is read if no file is named. */
+    public static final List<Path> SEARCH_PATH = Stream.of("", "/etc/scrimplb")
+            .flatMap(directory ->
+                    Stream.of("scrimp.json", "scrimp.yaml", "scrimp.yml").map(name -> Path.of(directory, name)))
+            .toList();
+
+    /** Environment variable with the name of the file. */
+    private static final String FILE_VARIABLE = "SCRIMP_CONFIG";
+
+    /** The keys for {@link #loadToLocate}. */
+    private static final List<String> LOCATING = List.of(
+            "lb",
+            "admin-address",
+            "admin-token",
+            "load-balancer-config.state-dir",
+            "backend-config.application-config-dir",
+            "backend-config.timeouts.drain");
+
+    private final ConfigSchema schema;
+    private final Map<String, String> environment;
+    private final List<Path> searchPath;
+
+    /**
+     * @param environment all environment variables
+     * @param searchPath files to look for if none is named
+     */
+    public ConfigLoader(ConfigSchema schema, Map<String, String> environment, List<Path> searchPath) {
+        this.schema = schema;
+        this.environment = Map.copyOf(environment);
+        this.searchPath = List.copyOf(searchPath);
+    }
+
+    public ConfigSchema schema() {
+        return schema;
+    }
+
+    /**
+     * Loads a configuration.
+     *
+     * @throws ConfigException if it is invalid; contains all problems
+     */
+    public LoadedConfig load(LoadRequest request) throws ConfigException {
+        ProblemList problems = new ProblemList();
+        Optional<Path> file = file(request, problems);
+        Substitution substitution = new Substitution(environment, schema::isSecret, problems);
+        Mapping tree = fileLayer(file, substitution, problems);
+        failOn(problems, !tree.entries().isEmpty());
+        tree = LayerMerge.merge(schema, new EnvironmentLayer(schema, environment, problems).read(substitution.referenced()), tree);
+        return read(request, file, request.overrides().over(schema, tree), substitution, problems);
+    }
+
+    /**
+     * Loads only the keys by which a command finds a running process. The others may have a mistake meanwhile, or need the flags and
+     * variables that only the process has.
+     *
+     * @param failure of {@link #load}; thrown again if it concerns one of these keys, or the whole file
+     */
+    public LoadedConfig loadToLocate(LoadRequest request, ConfigException failure) throws ConfigException {
+        if (failure.problems().stream().anyMatch(problem -> problem.path().isEmpty() || locates(problem.path()))) {
+            throw failure;
+        }
+        ProblemList ignored = new ProblemList();
+        Optional<Path> file = file(request, ignored);
+        Substitution substitution = new Substitution(environment, schema::isSecret, ignored);
+        Mapping tree = fileLayer(file, substitution, ignored);
+        tree = LayerMerge.merge(schema, new EnvironmentLayer(schema, environment, ignored).read(substitution.referenced()), tree);
+        return read(request, file, locating(request.overrides().over(schema, tree), ""), substitution, new ProblemList());
+    }
+
+    private static boolean locates(String path) {
+        return LOCATING.stream().anyMatch(key -> (key + ".").startsWith(path + "."));
+    }
+
+    private static Mapping locating(Mapping all, String path) {
+        Map<String, ConfigNode.Entry> kept = new LinkedHashMap<>();
+        all.entries().forEach((key, entry) -> {
+            String inner = Values.join(path, key);
+            if (locates(inner)) {
+                kept.put(
+                        key,
+                        entry.value() instanceof Mapping below
+                                ? new ConfigNode.Entry(entry.keyOrigin(), locating(below, inner))
+                                : entry);
+            }
+        });
+        return new Mapping(all.origin(), kept);
+    }
+
+    private LoadedConfig read(
+            LoadRequest request, Optional<Path> file, Mapping tree, Substitution substitution, ProblemList problems)
+            throws ConfigException {
+        SchemaReader reader = new SchemaReader(problems, schema::typeOf);
+        InlinedFiles inlined = InlinedFiles.anywhere(problems);
+        Values root = reader.read(ScrimpSchema.ROOT, inlined.apply(tree), "").orElseThrow();
+        new ConfigChecks(problems).check(root, request.role(), schema.sections());
+        failOn(problems, false);
+        List<EffectiveValue> values = ScrimpSchema.withRoleDefaults(reader.effective(), root, request.role());
+        List<String> warnings = new ArrayList<>(ConfigWarnings.of(root, schema.sections()));
+        warnings.addAll(FilePermissionChecks.warnings(file, values, substitution.replaced(), environment));
+        return new LoadedConfig(
+                schema,
+ScrimpSchema.toConfig(root, schema.sections()),
+                file,
+                values,
+                warnings,
+                Stream.concat(unread(request, file), inlined.missingPages().stream())
+                        .toList(),
+                request.overrides().onlyOrchestrator(),
+                () -> load(request));
+    }
+
+    /** The other files of the search path in the directory of the one that was found. Their author expects them to apply. */
+    private Stream<ConfigProblem> unread(LoadRequest request, Optional<Path> file) {
+        if (file.isEmpty()
+                || request.file().isPresent()
+                || !environment.getOrDefault(FILE_VARIABLE, "").isEmpty()) {
+            return Stream.empty();
+        }
+        Path read = file.get();
+        return searchPath.stream()
+                .filter(other -> !other.equals(read)
+                        && Objects.equals(other.getParent(), read.getParent())
+                        && Files.exists(other))
+                .map(other -> new ConfigProblem(
+                        new ValueOrigin.InFile(other.toString(), 0, 0),
+                        "",
+                        "is not read, because " + read
+                                + " comes first; put all settings into one of them, and delete the other"));
+    }
+
+    /** The file that {@link #load} would read. Empty if none is named and none is found. */
+    public Optional<Path> find(Optional<Path> named) {
+        ProblemList ignored = new ProblemList();
+        return file(new LoadRequest(named, Optional.empty(), Overrides.NONE), ignored);
+    }
+
+    private Optional<Path> file(LoadRequest request, ProblemList problems) {
+        if (request.file().isPresent()) {
+            return request.file();
+        }
+        String named = environment.getOrDefault(FILE_VARIABLE, "");
+        if (!named.isEmpty()) {
+            try {
+                return Optional.of(Path.of(named));
+            } catch (InvalidPathException bad) {
+                problems.add(
+                        new ValueOrigin.Environment(FILE_VARIABLE),
+                        "",
+                        QuotedText.quote(named) + " is not a valid file name");
+            }
+        }
+        return searchPath.stream().filter(Files::exists).findFirst();
+    }
+
+    private static Mapping fileLayer(Optional<Path> file, Substitution substitution, ProblemList problems) {
+        if (file.isEmpty()) {
+            return Mapping.empty(ValueOrigin.DEFAULT);
+        }
+        String name = file.get().toString();
+        Optional<ConfigNode> root = SourceFile.read(file.get(), new ValueOrigin.InFile(name, 0, 0), "", problems)
+                .flatMap(text -> DocumentParser.unlimited(name, problems).parse(text, DocumentParser.isYaml(name)))
+                .map(substitution::apply);
+        if (root.isEmpty()) {
+            return Mapping.empty(new ValueOrigin.InFile(name, 0, 0));
+        }
+        if (root.get() instanceof Mapping mapping) {
+            return mapping;
+        }
+        problems.add(
+                root.get().origin(),
+                "",
+                "expected an object { … }, not " + root.get().label());
+        return Mapping.empty(root.get().origin());
+    }
+
+    /** Stops if the file is unreadable, because further problems would only be about keys that it may contain. */
+    private static void failOn(ProblemList problems, boolean readable) throws ConfigException {
+        if (!problems.isEmpty() && !readable) {
+            throw new ConfigException(problems.list());
+        }
+    }
+}

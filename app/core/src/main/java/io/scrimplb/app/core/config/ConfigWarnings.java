@@ -1,0 +1,137 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.AddressRange;
+import io.scrimplb.membership.trust.JoinToken;
+import java.net.Inet4Address;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Warns about values that are valid but have no effect, or are less secure than most users want. */
+public final class ConfigWarnings {
+    /** The largest private IPv4 network is 10.0.0.0/8. */
+    private static final int SHORTEST_IPV4_PREFIX = 8;
+    /** The largest private IPv6 network is fc00::/7. */
+    private static final int SHORTEST_IPV6_PREFIX = 7;
+
+    private final List<String> warnings = new ArrayList<>();
+
+    private ConfigWarnings() {}
+
+    /** One line for each warning about a configuration without problems. */
+    static List<String> of(Values root, List<ConfigSection> sections) {
+        ConfigWarnings found = new ConfigWarnings();
+        root.find(ScrimpSchema.JOIN_TOKEN).ifPresent(token -> found.checkToken(token, "join-token"));
+        for (ConfigSection section : sections) {
+            root.need(ScrimpSchema.LOAD_BALANCER_CONFIG).find(section.key()).ifPresent(written -> section.warn(written, found));
+        }
+        found.checkUnused(root.need(ScrimpSchema.LOAD_BALANCER_CONFIG));
+        root.need(ScrimpSchema.BACKEND_CONFIG).need(ScrimpSchema.APPLICATIONS).forEach(found::checkApplication);
+        if (root.is(ScrimpSchema.LB, lb -> lb)
+                && root.need(ScrimpSchema.BACKEND_CONFIG).has(ScrimpSchema.APPLICATION_CONFIG_DIR)) {
+            found.warnings.add(
+                    "backend-config.application-config-dir has no effect in a file with lb: true; remove lb if the load balancer itself should serve these applications");
+        }
+        Values balancer = root.need(ScrimpSchema.LOAD_BALANCER_CONFIG);
+        found.checkLogins(balancer, balancer, SettingsSchema.FILTERS, List.of());
+        balancer.need(LoadBalancerSchema.STATIC_BACKENDS)
+                .forEach(backend -> found.checkLogins(
+                        balancer, backend, SettingsSchema.OWN_FILTERS, backend.need(ApplicationSchema.DOMAINS)));
+        for (var key : List.of(LoadBalancerSchema.TRUSTED_PROXIES, LoadBalancerSchema.IDENTITY_PROXIES)) {
+            found.checkProxies(balancer.path(key), LoadBalancerSchema.networks(balancer, key));
+        }
+        if (root.is(ScrimpSchema.ADMIN_TOKEN, AdminConfig::isWeak)) {
+            found.warnings.add(
+                    root.path(ScrimpSchema.ADMIN_TOKEN) + " has fewer than " + AdminConfig.MIN_TOKEN_CHARACTERS
+                            + " characters and can be guessed; use a random one, such as 'scrimp secret' prints");
+        }
+        return found.warnings;
+    }
+
+    /** The same for an application in its own file. */
+    static List<String> ofApplication(Values application) {
+        ConfigWarnings found = new ConfigWarnings();
+        found.checkApplication(application);
+        return found.warnings;
+    }
+
+    /** Warns if a join token has expired. {@code key} is the full name of its key. */
+    public void checkToken(JoinToken token, String key) {
+        Optional<Instant> end = token.grant().joinsUntil();
+        if (end.isPresent() && !token.grant().mayJoin(Instant.now())) {
+            warnings.add(key + " expired at " + end.get() + " by the clock of this machine; if the clock of the load"
+                    + " balancer agrees, create a new token there with 'scrimp token create'");
+        }
+    }
+
+    private void checkUnused(Values loadBalancer) {
+        if (loadBalancer.is(LoadBalancerSchema.ACME, acme -> !AcmeSchema.isOn(acme))) {
+            warnings.add(
+                    loadBalancer.path(LoadBalancerSchema.ACME)
+                            + " has no email and agree-to-terms, so certificates are ordered only if HTTPS is turned on in the console");
+        } else if (!LoadBalancerSchema.hasCertificates(loadBalancer)) {
+            unused(loadBalancer, LoadBalancerSchema.HTTPS_REDIRECT_PORT, "without certificates, nothing uses https");
+        }
+        checkBalance(loadBalancer, SettingsSchema.DEFAULTS);
+        List<String> ignored = LoadBalancerSchema.IGNORED.stream()
+                .filter(loadBalancer::has)
+                .map(Key::name)
+                .toList();
+        if (!ignored.isEmpty()) {
+            warnings.add(loadBalancer.path() + ": " + String.join(", ", ignored)
+                    + " have no effect, because this version does not use nginx; remove them");
+        }
+        if (loadBalancer.is(LoadBalancerSchema.TRANSPORT, LoadBalancerSchema.REMOVED_TRANSPORT::equals)) {
+            warnings.add(loadBalancer.path(LoadBalancerSchema.TRANSPORT)
+                    + ": io_uring is no longer supported, so auto is used; remove the key");
+        }
+    }
+
+    /** No reason to refuse the file: then the application would stay open. */
+    private void checkLogins(Values balancer, Values owner, Key<List<Values>> filters, List<String> hosts) {
+        for (Values entry : owner.need(filters)) {
+            if (entry.has(AuthSchema.AUTH)) {
+                LoginMisfit.among(
+                                FilterSchema.filters(entry),
+                                hosts,
+                                LoginSchema.toConfig(balancer.need(LoginSchema.LOGINS)))
+                        .forEach(line -> warnings.add(entry.path() + ": " + line));
+            }
+        }
+    }
+
+    private void checkApplication(Values application) {
+        unused(application, ApplicationSchema.RESOURCES, "nothing is limited by it");
+        checkBalance(application, SettingsSchema.OWN);
+    }
+
+    private void checkBalance(Values values, List<Key<?>> keys) {
+        values.written(keys)
+                .find(BalanceSchema.BALANCE, Mapping.class)
+                .map(BalanceSchema::unused)
+                .ifPresent(unused -> unused.forEach(key -> warnings.add(values.path(BalanceSchema.BALANCE) + "."
+                        + key.name() + " has no effect, because the policy does not use it")));
+    }
+
+    private void unused(Values values, Key<?> key, String consequence) {
+        if (values.has(key)) {
+            warnings.add(values.path(key) + " has no effect in this version: " + consequence);
+        }
+    }
+
+    /** Warns if the networks of trusted proxies include public addresses. {@code key} is the full name of their key. */
+    public void checkProxies(String key, List<AddressRange> networks) {
+        for (AddressRange network : networks) {
+            int shortest = network.network() instanceof Inet4Address ? SHORTEST_IPV4_PREFIX : SHORTEST_IPV6_PREFIX;
+            if (network.prefixLength() < shortest) {
+                warnings.add(key + ": " + network
+                        + " includes public addresses, whose clients can then pretend to have any address; list only"
+                        + " the networks of your own proxies");
+            }
+        }
+    }
+}

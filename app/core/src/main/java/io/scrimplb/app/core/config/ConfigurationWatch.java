@@ -1,0 +1,119 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.membership.Role;
+import java.io.File;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+
+/** Reloads the configuration, and lists what keeps its file from being in force. Thread-safe. */
+public final class ConfigurationWatch {
+    private static final String FILE = "configuration file";
+    private static final int MAX_ERRORS = 3;
+
+    private final LoadedConfig started;
+    private final Role role;
+    private final Optional<File> file;
+    private final Problems problems = new Problems();
+    private final ReentrantLock loading = new ReentrantLock();
+
+    // Guarded by the lock.
+    private List<String> errors = List.of();
+    private List<String> needRestart = List.of();
+    private List<ConfigProblem> skipped;
+    private boolean refused;
+    private long seen;
+    private long read;
+
+    /** @param started the configuration with which the process has started */
+    public ConfigurationWatch(LoadedConfig started, Role role) {
+        this.started = started;
+        this.role = role;
+        // A pipe can be read only once.
+        this.file = started.file().map(Path::toFile).filter(File::isFile);
+        this.read = stamp();
+        this.skipped = started.skipped();
+        publish();
+    }
+
+    private long stamp() {
+        return file.map(one -> 31 * one.lastModified() + one.length()).orElse(0L);
+    }
+
+    /** As {@link Reload#run}. */
+    public Reload reload(Consumer<LoadedConfig> apply) {
+        loading.lock();
+        try {
+            read = stamp();
+            Reload result = Reload.run(started, role, apply.andThen(fresh -> skipped = fresh.skipped()));
+            refused = !result.applied();
+            errors = refused ? result.errors() : List.of();
+            needRestart = refused ? needRestart : result.needRestart();
+            publish();
+            return result;
+        } finally {
+            loading.unlock();
+        }
+    }
+
+    /** Notices a mistake that nobody has tried to load yet. Reads a changed file when it is the same at two calls, and applies nothing. */
+    public void check() {
+        if (file.isEmpty() || !loading.tryLock()) {
+            return;
+        }
+        try {
+            long before = seen;
+            seen = stamp();
+            if (seen == before && seen != read) {
+                read = seen;
+                errors = errorsOfFile();
+                publish();
+            }
+        } finally {
+            loading.unlock();
+        }
+    }
+
+    private List<String> errorsOfFile() {
+        try {
+            var unused = started.source().load();
+            return List.of();
+        } catch (ConfigException e) {
+            return e.problems().stream().map(ConfigProblem::toString).toList();
+        }
+    }
+
+    private void publish() {
+        List<Problem> all = new ArrayList<>();
+        if (!errors.isEmpty()) {
+            all.add(
+                    new Problem(
+                            FILE,
+                            String.join("; ", errors.subList(0, Math.min(MAX_ERRORS, errors.size())))
+                                    + "; the process goes on with what it had, and could not start again: correct the file, and run 'scrimp reload'"));
+        } else if (refused) {
+            all.add(new Problem(FILE, "it is valid again, but the last reload has failed: run 'scrimp reload'"));
+        }
+        skipped.stream()
+                .limit(MAX_ERRORS)
+                .forEach(one -> all.add(new Problem(FILE, one + "; run 'scrimp reload' afterwards").warning()));
+        if (!needRestart.isEmpty()) {
+            all.add(new Problem(
+                    "restart",
+                    "the changes of " + String.join(", ", needRestart) + " are not in force: restart the "
+                            + (role == Role.BACKEND ? "backend" : "load balancer")
+                            + ", or take them back and run 'scrimp reload'"));
+        }
+        problems.set(all);
+    }
+
+    public List<Problem> problems() {
+        return problems.get();
+    }
+}

@@ -1,0 +1,125 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.ConfigProblem;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.nio.file.SecureDirectoryStream;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Set;
+
+/**
+ * Opens a file only if it is inside a directory. People who may write to the directory may not be allowed to read all
+ * files that this process can read, and error messages quote the content of a file.
+ *
+ * <p>Symbolic links within the directory are followed, because Kubernetes mounts config maps that way. Hard links need
+ * no check: Linux lets users create them only for files that they can read and write themselves
+ * (fs.protected_hardlinks).
+ */
+public final class ContainedFile {
+    private static final String NOT_REGULAR = "is not a regular file";
+
+    private ContainedFile() {}
+
+    /** A file is refused. The message is that of a {@link ConfigProblem}. */
+    static final class RefusedException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        RefusedException(String reason) {
+            super(reason);
+        }
+    }
+
+    /** Reads at most {@code maxBytes} + 1 bytes, in case the file has grown since its size was checked. */
+    public static InputStream open(Path directory, Path file, int maxBytes) throws IOException {
+        return open(directory, file, maxBytes, TimeLimitedReader.FILES);
+    }
+
+    static InputStream open(Path directory, Path file, int maxBytes, TimeLimitedReader files) throws IOException {
+        return new ByteArrayInputStream(files.read(() -> {
+            try (InputStream in = find(directory, file, maxBytes)) {
+                return in.readNBytes(maxBytes + 1);
+            }
+        }));
+    }
+
+    private static InputStream find(Path directory, Path file, int maxBytes) throws IOException {
+        Path root = directory.toRealPath();
+        FileChannel opened = openFile(root, resolve(root, file));
+        if (opened.size() > maxBytes) {
+            opened.close();
+            throw new RefusedException(SourceFile.tooLarge(maxBytes));
+        }
+        return Channels.newInputStream(opened);
+    }
+
+    /**
+     * Resolves links. The error is the same for a link that leads out of the directory and one that leads nowhere, so
+     * that it does not reveal which files exist elsewhere.
+     */
+    private static Path resolve(Path root, Path file) throws IOException {
+        boolean link = Files.isSymbolicLink(file);
+        try {
+            Path real = file.toRealPath();
+            if (real.startsWith(root)) {
+                return real;
+            }
+        } catch (IOException unreachable) {
+            if (!link) {
+                throw unreachable;
+            }
+        }
+        throw new RefusedException(
+                "is a link that does not lead to a file in this directory; copy the file here instead");
+    }
+
+    /**
+     * Opens a regular file. See {@link #openDirectory}.
+     *
+     * @param file below {@code root}, without links
+     */
+    public static FileChannel openFile(Path root, Path file) throws IOException {
+        Path parent = file.getParent();
+        if (parent == null || !parent.startsWith(root)) {
+            throw new RefusedException(NOT_REGULAR);
+        }
+        try (DirectoryStream<Path> directory = openDirectory(root, parent)) {
+            // Opening a named pipe would block.
+            if (!Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
+                    .isRegularFile()) {
+                throw new RefusedException(NOT_REGULAR);
+            }
+            Set<OpenOption> options = Set.of(StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS);
+            return directory instanceof SecureDirectoryStream<Path> secure
+                    ? (FileChannel) secure.newByteChannel(file.getFileName(), options)
+                    : FileChannel.open(file, options);
+        }
+    }
+
+    /**
+     * Opens each folder relative to the last one, and follows no link. So nobody can insert a link after the path was checked.
+     *
+     * @param directory {@code root} or below it, without links
+     */
+    public static DirectoryStream<Path> openDirectory(Path root, Path directory) throws IOException {
+        DirectoryStream<Path> open = Files.newDirectoryStream(root);
+        for (int i = root.getNameCount(); i < directory.getNameCount(); i++) {
+            try (DirectoryStream<Path> above = open) {
+                if (!(above instanceof SecureDirectoryStream<Path> secure)) {
+                    return Files.newDirectoryStream(directory);
+                }
+                open = secure.newDirectoryStream(directory.getName(i), LinkOption.NOFOLLOW_LINKS);
+            }
+        }
+        return open;
+    }
+}

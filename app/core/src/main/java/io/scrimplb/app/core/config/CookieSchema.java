@@ -1,0 +1,94 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.proxy.spec.CookieSpec;
+import java.time.Duration;
+import java.util.Optional;
+
+/** The key {@code sticky-cookie}. */
+final class CookieSchema {
+    /** Browsers keep no cookie longer. */
+    private static final Duration LONGEST = Duration.ofDays(400);
+
+    private static final Key<String> NAME =
+            Key.of("name", text("name", "[^/]+", "server"), "Default: scrimp- and the name of the application.");
+    private static final Key<String> PATH = Key.of(
+                    "path", text("path", "/.*", "/shop"), "Browsers send it only below this path.")
+            .defaultsTo("/");
+    private static final Key<String> DOMAIN = Key.of(
+            "domain",
+            text("domain", "[A-Za-z0-9.-]+", "example.com"),
+            "Browsers send it to this domain and all below it. Default: only the host of the request.");
+    private static final Key<Duration> MAX_AGE = Key.of(
+            "max-age",
+            ScalarTypes.duration(Duration.ofSeconds(1), LONGEST),
+            "Time from the first response until it ends. Default: until the browser closes.");
+    private static final Key<CookieSpec.SameSite> SAME_SITE = Key.of(
+                    "same-site",
+                    ScalarTypes.choice("value", CookieSpec.SameSite.class),
+                    "Take none if pages of other sites embed or call the application.")
+            .defaultsTo("lax");
+    private static final Key<Boolean> SECURE = Key.of(
+            "secure",
+            ScalarTypes.BOOLEAN,
+            "Browsers send it only by HTTPS. Default: true for clients with TLS, and with same-site none.");
+    private static final Key<Boolean> HTTP_ONLY =
+            Key.of("http-only", ScalarTypes.BOOLEAN, "Hides it from scripts.").defaultsTo("true");
+
+    static final Key<Values> STICKY_COOKIE = Key.of(
+            "sticky-cookie",
+            ObjectType.optional(NAME, PATH, DOMAIN, MAX_AGE, SAME_SITE, SECURE, HTTP_ONLY)
+                    .checkedBy(CookieSchema::contradiction),
+            "Name and attributes of the cookie that sticky sets.");
+
+    private CookieSchema() {}
+
+    private static ScalarType<String> text(String label, String pattern, String example) {
+        return new ScalarType<>(label, text -> {
+            if (CookieSpec.TEXT.matcher(text).matches() && text.matches(pattern)) {
+                return text;
+            }
+            throw new BadValueException(
+                    "must be a " + label + " such as " + example + ", not " + QuotedText.quote(text));
+        });
+    }
+
+    /** Browsers discard such cookies (RFC 6265bis, 5.7). */
+    private static Optional<String> contradiction(Values cookie) {
+        boolean hostOnly =
+                cookie.find(NAME).filter(name -> name.matches("(?i)__Host-.*")).isPresent();
+        if (hostOnly
+                && (cookie.find(DOMAIN).isPresent()
+                        || !cookie.find(PATH).orElse("/").equals("/"))) {
+            return Optional.of(
+                    "browsers discard a __Host- cookie with a domain or a path: remove them, or change the name");
+        }
+        boolean needsSecure = cookie.find(SAME_SITE).orElse(null) == CookieSpec.SameSite.NONE
+                || cookie.find(NAME)
+                        .filter(name -> name.matches("(?i)__(Host|Secure)-.*"))
+                        .isPresent();
+        return needsSecure && !cookie.find(SECURE).orElse(true)
+                ? Optional.of(
+                        "browsers discard a cookie with this name or same-site unless it is secure: remove secure")
+                : Optional.empty();
+    }
+
+    static CookieSpec cookie(Values settings) {
+        return settings.find(STICKY_COOKIE)
+                .map(cookie -> new CookieSpec(
+                        cookie.find(NAME),
+                        cookie.need(PATH),
+                        cookie.find(DOMAIN),
+                        cookie.find(MAX_AGE),
+                        cookie.need(SAME_SITE),
+                        cookie.find(SECURE),
+                        cookie.need(HTTP_ONLY)))
+                .orElse(CookieSpec.DEFAULT);
+    }
+}

@@ -1,0 +1,49 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.HostPort;
+import java.net.URI;
+import java.nio.file.Path;
+
+/** A service or program that keeps DNS records for Scrimp LB: ACME challenges, or the addresses of the load balancers. */
+public sealed interface DnsProvider {
+
+    /**
+     * A name server that takes signed updates.
+     *
+     * @param algorithm such as {@code hmac-sha256}
+     * @param secret in Base64; must not be logged
+     */
+    record Rfc2136(HostPort server, String keyName, String algorithm, String secret) implements DnsProvider {
+        @Override
+        public String toString() {
+            return "Rfc2136[" + server + ", " + keyName + "]";
+        }
+    }
+
+    /** @param token must not be logged */
+    record Cloudflare(URI url, String token) implements DnsProvider {
+        @Override
+        public String toString() {
+            return "Cloudflare[" + url.getHost() + "]";
+        }
+    }
+
+    /** @param token must not be logged */
+    record DigitalOcean(URI url, String token) implements DnsProvider {
+        @Override
+        public String toString() {
+            return "DigitalOcean[" + url.getHost() + "]";
+        }
+    }
+
+    /** @param token must not be logged */
+    record Hetzner(URI url, String token) implements DnsProvider {
+        @Override
+        public String toString() {
+            return "Hetzner[" + url.getHost() + "]";
+        }
+    }
+
+    /** A program of the operator. */
+    record Command(Path program) implements DnsProvider {}
+}

@@ -1,0 +1,125 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.application.ApplicationOwner;
+
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.MapType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.AddressRange;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.seed.io.IpLiteral;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The keys of the documents of the shared configuration. Most are those of the configuration file. */
+final class DocumentSchema {
+    static final String APPLICATIONS = "applications";
+    static final String MEMBERS = "members";
+    static final String STATIC_BACKENDS = "static-backends";
+    static final String DEFAULTS = "defaults";
+
+    private static final ScalarType<Instant> TIME = new ScalarType<>("time", text -> {
+        try {
+            OffsetDateTime time = OffsetDateTime.parse(text);
+            // RFC 3339 has years of four digits. Others would be too far away for some calculations.
+            if (time.getYear() >= 0 && time.getYear() <= 9999) {
+                return time.toInstant();
+            }
+        } catch (DateTimeParseException bad) {
+            // The same message.
+        }
+        throw new BadValueException(
+                "must be a time with its zone, such as 2030-01-31T18:00:00Z or 2030-01-31T19:00:00+01:00, not "
+                        + QuotedText.quote(text));
+    });
+
+    /** In the form that the status shows, whatever the spelling. */
+    private static final ScalarType<String> ENDPOINT_ADDRESS = new ScalarType<>("address:port", text -> {
+        var written = NetworkTypes.HOST_PORT.parse(text);
+        InetAddress address = IpLiteral.parse(written.host())
+                .orElseThrow(() -> new BadValueException(
+                        "must be an IP address and a port as the status shows them, such as 10.0.0.7:8081, not "
+                                + QuotedText.quote(text)));
+        return AddressText.of(new InetSocketAddress(address, written.port()));
+    });
+
+    static final Key<AdminState> STATE = Key.of(
+                    "state",
+                    ScalarTypes.choice("state", AdminState.class),
+                    "draining gives it no new requests; those in flight end. disabled also stops its health checks.")
+            .defaultsTo("enabled");
+    static final Key<Integer> WEIGHT = Key.of(
+            "weight",
+            ApplicationSchema.WEIGHT.type(),
+            "Share of the requests, relative to the weights of the other endpoints. Default: what the backend"
+                    + " announces.");
+    static final Key<Map<String, Values>> ENDPOINTS = Key.of(
+            "endpoints",
+            new MapType<>("addresses and what applies to them", ENDPOINT_ADDRESS, ObjectType.optional(STATE, WEIGHT)),
+            "Endpoints by address, such as 10.0.0.7:8081.");
+    static final Key<String> MESSAGE =
+            Key.of("message", ScalarTypes.TEXT, "One sentence for the people who use the application.");
+    static final Key<Instant> UNTIL =
+            Key.of("until", TIME, "When the maintenance ends by itself. Default: when somebody removes this object.");
+    static final Key<List<AddressRange>> ALLOW = Key.of(
+            "allow",
+            new ListType<>("networks", NetworkTypes.NETWORK),
+            "Networks and addresses of the clients that may use the application meanwhile.");
+    static final Key<Values> MAINTENANCE = Key.of(
+            "maintenance",
+            ObjectType.optional(MESSAGE, UNTIL, ALLOW),
+            "Closes the application. Clients get 503 and the message.");
+
+    static final Key<ApplicationOwner> OWNER = Key.of(
+            "owner",
+            new ScalarType<>("domain, :port or domain:port", ApplicationOwner::parse),
+            "Gives this name, with all its settings, to the tenant that offers it there, such as blog.example.com."
+                    + " Default: only the operator's machines have it.");
+
+    private static final ObjectType APPLICATION = application();
+    private static final ObjectType STATIC_BACKEND =
+            ApplicationSchema.withCommon(ApplicationSchema.NAME, LoadBalancerSchema.ADDRESSES);
+
+    /** The type of the documents of each kind. */
+    static final Map<String, ObjectType> KINDS = kinds();
+
+    private DocumentSchema() {}
+
+    private static ObjectType application() {
+        List<Key<?>> keys = new ArrayList<>(List.of(OWNER, MAINTENANCE, ENDPOINTS, FilterSchema.REMOVE_FILTERS));
+        keys.addAll(SettingsSchema.OWN);
+        return new ObjectType(false, keys);
+    }
+
+    private static Map<String, ObjectType> kinds() {
+        Map<String, ObjectType> kinds = new LinkedHashMap<>();
+        kinds.put(APPLICATIONS, APPLICATION);
+        kinds.put(MEMBERS, ObjectType.optional(STATE));
+        kinds.put(STATIC_BACKENDS, STATIC_BACKEND);
+        List<Key<?>> defaults = new ArrayList<>(SettingsSchema.DEFAULTS);
+        defaults.add(FilterSchema.REMOVE_FILTERS);
+        kinds.put(DEFAULTS, new ObjectType(false, defaults));
+        return kinds;
+    }
+
+    /** Documents do not name files: each load balancer has others, and operators may not be allowed to read them. */
+    static ValueType<?> typeOf(Key<?> key, Values siblings) {
+        return key.equals(ApplicationSchema.CA) ? PemTypes.INLINE_AUTHORITIES : key.type();
+    }
+}

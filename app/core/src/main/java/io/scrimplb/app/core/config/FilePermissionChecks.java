@@ -1,0 +1,147 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.EffectiveValue;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/**
+ * Warns about files with too wide permissions: secrets that every user of the machine can read, and configuration that
+ * every user can change. Does nothing on file systems without POSIX permissions.
+ */
+final class FilePermissionChecks {
+    /** Docker and Podman mount secrets here. */
+    private static final Path CONTAINER_SECRETS = Path.of("/run/secrets");
+
+    private static final Pattern KEY_FILE =
+            Pattern.compile("(?:.*\\.)?(?:certificates\\[[0-9]+]\\.key|tls-key-location)");
+    private static final Pattern TRUSTED_FILE = Pattern.compile(
+            "(?:.*\\.)?(?:certificates\\[[0-9]+]\\.chain|tls-chain-location|ca|application-config-dir)");
+
+    private final Map<String, String> environment;
+    private final Set<String> warnings = new LinkedHashSet<>();
+
+    private FilePermissionChecks(Map<String, String> environment) {
+        this.environment = environment;
+    }
+
+    /**
+     * One line for each warning.
+     *
+     * @param file the configuration file
+     * @param values all effective values, secrets masked
+     * @param substituted places in the file whose values come from the environment
+     */
+    static List<String> warnings(
+            Optional<Path> file,
+            List<EffectiveValue> values,
+            Set<ValueOrigin> substituted,
+            Map<String, String> environment) {
+        FilePermissionChecks exposure = new FilePermissionChecks(environment);
+        file.ifPresent(configuration -> exposure.checkWritable(configuration, "the configuration file"));
+        // One line for each file is enough, however many passwords it has.
+        Set<Path> withSecrets = new HashSet<>();
+        for (EffectiveValue value : values) {
+            if (value.text().contains(QuotedText.MASK) && !substituted.contains(value.origin())) {
+                exposure.secretFile(value, file)
+                        .filter(withSecrets::add)
+                        .ifPresent(secret -> exposure.checkReadable(secret, "it contains " + value.path()));
+            } else if (!value.origin().equals(ValueOrigin.DEFAULT)) {
+                exposure.checkNamed(value);
+            }
+        }
+        return new ArrayList<>(exposure.warnings);
+    }
+
+    private void checkNamed(EffectiveValue value) {
+        boolean key = KEY_FILE.matcher(value.path()).matches();
+        if (!key && !TRUSTED_FILE.matcher(value.path()).matches()) {
+            return;
+        }
+        path(value.text()).ifPresent(named -> {
+            checkWritable(named, value.path());
+            if (key) {
+                checkReadable(named, "it contains a private key");
+            }
+        });
+    }
+
+    /** The file that contains a secret. Empty if the secret comes from a variable or a flag. */
+    private Optional<Path> secretFile(EffectiveValue secret, Optional<Path> file) {
+        if (secret.origin() instanceof ValueOrigin.InFile in) {
+            // JSON in a variable has this origin too, with the name of the variable as the file.
+            return file.filter(path -> path.toString().equals(in.file()));
+        }
+        return secret.origin() instanceof ValueOrigin.Environment variable && variable.isFile()
+                ? path(environment.getOrDefault(variable.name(), ""))
+                : Optional.empty();
+    }
+
+    private void checkReadable(Path file, String why) {
+        if (everybodyMay(PosixFilePermission.OTHERS_READ, file) && !isMountedSecret(file)) {
+            warnings.add(QuotedText.printable(
+                    file + ": every user of this machine can read this file, and " + why + "; run chmod o-r on it"));
+        }
+    }
+
+    private void checkWritable(Path file, String what) {
+        if (everybodyMay(PosixFilePermission.OTHERS_WRITE, file)) {
+            warnings.add(QuotedText.printable(file + ": every user of this machine can change this file, and it is "
+                    + what + "; run chmod o-w on it"));
+        }
+    }
+
+    /** Whether all users have this permission, and may enter all folders above the file. */
+    private static boolean everybodyMay(PosixFilePermission wanted, Path file) {
+        try {
+            Path real = file.toRealPath();
+            if (!Files.getPosixFilePermissions(real).contains(wanted)) {
+                return false;
+            }
+            for (Path above = real.getParent(); above != null; above = above.getParent()) {
+                if (!Files.getPosixFilePermissions(above).contains(PosixFilePermission.OTHERS_EXECUTE)) {
+                    return false;
+                }
+            }
+            return true;
+        } catch (IOException | UnsupportedOperationException unknown) {
+            // Errors are reported when the file is read.
+            return false;
+        }
+    }
+
+    /**
+     * Whether a container platform has mounted the file. It chooses the mode, usually 0444, and the container has no
+     * other users. Docker uses a fixed folder; Kubernetes mounts a read-only tmpfs anywhere.
+     */
+    private static boolean isMountedSecret(Path file) {
+        try {
+            Path real = file.toRealPath();
+            FileStore store = Files.getFileStore(real);
+            return real.startsWith(CONTAINER_SECRETS) || (store.type().equals("tmpfs") && store.isReadOnly());
+        } catch (IOException unknown) {
+            return false;
+        }
+    }
+
+    private static Optional<Path> path(String text) {
+        try {
+            return text.isEmpty() ? Optional.empty() : Optional.of(Path.of(text));
+        } catch (InvalidPathException reportedElsewhere) {
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,247 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.MapType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.AddressRange;
+import io.scrimplb.proxy.filter.BodyLimitFilter;
+import io.scrimplb.proxy.filter.LogFilter;
+import io.scrimplb.proxy.filter.ValueTemplate;
+import io.scrimplb.proxy.http.HeaderEdit;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.CompressSpec;
+import io.scrimplb.proxy.spec.Condition;
+import io.scrimplb.proxy.spec.ConditionalSpec;
+import io.scrimplb.proxy.spec.DenySpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.HeaderEditSpec;
+import io.scrimplb.proxy.spec.HeadersSpec;
+import io.scrimplb.proxy.spec.RateLimitSpec;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The keys for what happens to a request before it reaches an application. */
+public final class FilterSchema {
+    private static final int MILLION = 1_000_000;
+    private static final String CLIENT = "client";
+    private static final String HEADER = "header:";
+
+    /** Visible ASCII. Spaces may only be inside. */
+    private static final Pattern HEADER_VALUE = Pattern.compile("[\\x21-\\x7e](?:[\\x20-\\x7e]{0,4094}[\\x21-\\x7e])?");
+
+    static final ScalarType<String> HEADER_NAME = new ScalarType<>("header name", text -> {
+        try {
+            HeaderEdit.remove(text);
+            return text;
+        } catch (IllegalArgumentException bad) {
+            throw new BadValueException(QuotedText.printable(String.valueOf(bad.getMessage())));
+        }
+    });
+
+    private static final ScalarType<String> VALUE = new ScalarType<>("text", text -> {
+        if (HEADER_VALUE.matcher(text).matches()) {
+            try {
+                ValueTemplate.parse(text);
+            } catch (IllegalArgumentException bad) {
+                throw new BadValueException(QuotedText.printable(String.valueOf(bad.getMessage())));
+            }
+            return text;
+        }
+        throw new BadValueException("must be 1 to 4096 visible characters of ASCII without spaces around them, not "
+                + QuotedText.quote(text));
+    });
+
+    /** Gives the name of a header, or an empty text for the client's address. */
+    private static final ScalarType<String> COUNTED_BY = new ScalarType<>("client or header:NAME", text -> {
+        if (text.equals(CLIENT)) {
+            return "";
+        }
+        if (text.startsWith(HEADER)) {
+            return HEADER_NAME.parse(text.substring(HEADER.length()));
+        }
+        throw new BadValueException(
+                "must be client or header: and a name, such as header:X-Api-Key, not " + QuotedText.quote(text));
+    });
+
+    static final Key<Integer> REQUESTS = Key.of(
+                    "requests", ScalarTypes.integer(1, MILLION), "Number of requests in each period.")
+            .mandatory();
+    static final Key<Duration> PER = Key.of(
+                    "per", ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1)), "Length of a period.")
+            .defaultsTo("1s");
+    static final Key<Integer> BURST = Key.of(
+            "burst",
+            ScalarTypes.integer(1, MILLION),
+            "Number of requests that a client may send at once after a pause. Default: requests.");
+    static final Key<String> COUNTED = Key.of(
+                    "key",
+                    COUNTED_BY,
+                    "What tells clients apart: their address, or a header such as header:X-Api-Key. Requests without"
+                            + " the header count for their address.")
+            .defaultsTo(CLIENT);
+    static final Key<Values> RATE_LIMIT = Key.of(
+            "rate-limit",
+            ObjectType.optional(REQUESTS, PER, BURST, COUNTED),
+            "Limits the rate of requests of each client. More get 429. All load balancers count together.");
+    static final Key<Long> BODY_BYTES = Key.of(
+            "body-bytes",
+            ScalarTypes.size(1, 1L << 40),
+            "Maximum size of a request without its header. Larger ones get 413.");
+
+    /** {@code all}, {@code errors}, {@code off}, or a share of the requests that did not fail. */
+    private static final ScalarType<FilterSpec> LOGGED =
+            new ScalarType<>("all | errors | off | percentage", text -> switch (text) {
+                case "all" -> LogFilter.ALL;
+                case "errors" -> new LogFilter(true, 0);
+                case "off" -> new LogFilter(false, 0);
+                default -> {
+                    if (text.endsWith("%")) {
+                        yield new LogFilter(true, ScalarTypes.PERCENT.parse(text));
+                    }
+                    throw new BadValueException(
+                            "must be all, errors, off or a percentage such as 10%, not " + QuotedText.quote(text));
+                }
+            });
+
+    static final Key<FilterSpec> LOG_REQUESTS = Key.of(
+            "log-requests",
+            LOGGED,
+            "Requests for the access log, if it is on. errors logs those that failed, and a percentage also this share"
+                    + " of the others.");
+    static final Key<Boolean> TRACE = Key.of(
+            "traceparent",
+            ScalarTypes.BOOLEAN,
+            "Whether requests without a traceparent header get a new one (W3C Trace Context).");
+
+    static final Key<List<List<AddressRange>>> ALLOW = Key.of(
+                    "allow",
+                    new ListType<>("networks", ProxyNetworks.TYPE),
+                    "Networks and addresses of the clients that may use the application, or private. Others get 403; with protocol tcp or tls their connections are closed, with udp their datagrams are dropped.")
+            .protective();
+    static final Key<List<List<AddressRange>>> DENY = Key.of(
+                    "deny",
+                    new ListType<>("networks", ProxyNetworks.TYPE),
+                    "Networks and addresses of the clients that may not use the application, even if allow has them.")
+            .protective();
+    private static final MapType<String> HEADER_VALUES = new MapType<>("names and values", HEADER_NAME, VALUE);
+    static final Key<Map<String, String>> SET = Key.of(
+            "set",
+            HEADER_VALUES,
+            "Headers to set. They replace those with the same name. Values may contain {client}, {host}, {path} and {query}.");
+    static final Key<Map<String, String>> ADD =
+            Key.of("add", HEADER_VALUES, "Headers to add to those with the same name.");
+    static final Key<List<String>> REMOVE =
+            Key.of("remove", new ListType<>("header names", HEADER_NAME), "Headers to remove.");
+    static final Key<Values> REQUEST = Key.of(
+            "request", ObjectType.optional(SET, ADD, REMOVE), "Changes to the request that the application gets.");
+    static final Key<Values> RESPONSE = Key.of(
+            "response",
+            ObjectType.optional(SET, ADD, REMOVE),
+            "Changes to responses, also to the errors of the load balancer.");
+    static final Key<Values> HEADERS = Key.of("headers", ObjectType.optional(REQUEST, RESPONSE), "Changes headers.");
+
+    static final Key<Boolean> COMPRESS = Key.of(
+            "compress",
+            ScalarTypes.BOOLEAN,
+            "Compresses text, JSON and the like with zstd or gzip. An entry with false keeps responses uncompressed,"
+                    + " wherever it stands.");
+
+    /** The kinds of filters. A new kind needs its key here, and a line in {@link #filters}. */
+    private static final List<Key<?>> KINDS = List.of(
+            ALLOW,
+            DENY,
+            HEADERS,
+            RATE_LIMIT,
+            AuthSchema.AUTH,
+            BODY_BYTES,
+            COMPRESS,
+            RespondSchema.RESPOND,
+            RespondSchema.REWRITE);
+
+    /** The kinds that need requests, which tcp and tls do not have. */
+    static final List<Key<?>> HTTP_KINDS = KINDS.stream()
+            .filter(kind -> !kind.equals(ALLOW) && !kind.equals(DENY))
+            .toList();
+
+    /** Keys of the filters that decide who may use an application. */
+    public static final List<String> ACCESS_FILTERS =
+            KINDS.stream().filter(Key::protects).map(Key::name).toList();
+
+    static final ListType<Values> FILTERS = new ListType<>(
+            "filters",
+            new ObjectType(
+                            false,
+                            Stream.concat(Stream.of(ConditionSchema.WHEN, ConditionSchema.UNLESS), KINDS.stream())
+                                    .toList())
+                    .checkedBy(entry -> ConditionSchema.isUnconditional(entry)
+                                    || KINDS.stream().anyMatch(entry::has)
+                            ? Optional.empty()
+                            : Optional.of("has a condition but no filter; write both in the same entry")));
+
+    static final Key<List<String>> REMOVE_FILTERS = Key.of(
+            "remove-filters",
+            new ListType<>(
+                    "names of filters",
+                    ScalarTypes.choice(
+                            "filter", new TreeMap<>(KINDS.stream().collect(Collectors.toMap(Key::name, Key::name))))),
+            "Filters that no longer apply, of those that this document adds to.");
+
+    private FilterSchema() {}
+
+    /** The filters of one entry of {@link #FILTERS}. */
+    static List<FilterSpec> filters(Values entry) {
+        List<FilterSpec> filters = new ArrayList<>();
+        if (entry.has(ALLOW)) {
+            filters.add(new AllowSpec(ProxyNetworks.texts(entry.need(ALLOW))));
+        }
+        if (entry.has(DENY)) {
+            filters.add(new DenySpec(ProxyNetworks.texts(entry.need(DENY))));
+        }
+        entry.find(HEADERS)
+                .ifPresent(headers -> filters.add(new HeadersSpec(edit(headers, REQUEST), edit(headers, RESPONSE))));
+        entry.find(RATE_LIMIT).map(FilterSchema::rateLimit).ifPresent(filters::add);
+        entry.find(AuthSchema.AUTH).map(AuthSchema::filters).ifPresent(filters::addAll);
+        entry.find(BODY_BYTES).map(BodyLimitFilter::new).ifPresent(filters::add);
+        entry.find(COMPRESS).ifPresent(on -> filters.add(on ? CompressSpec.ON : CompressSpec.OFF));
+        Condition when = ConditionSchema.when(entry);
+        entry.find(RespondSchema.RESPOND).map(RespondSchema::respond).ifPresent(filters::add);
+        entry.find(RespondSchema.REWRITE).ifPresent(rewrite -> filters.add(RespondSchema.rewrite(rewrite, when)));
+        if (!ConditionSchema.isUnconditional(entry)) {
+            List<Condition> unless = ConditionSchema.unless(entry);
+            filters.replaceAll(filter -> new ConditionalSpec(when, unless, filter));
+        }
+        return filters;
+    }
+
+    /** Whether a filter answers all requests of an application, so that it needs no port. */
+    static boolean alwaysResponds(Values application) {
+        return application.is(
+                SettingsSchema.OWN_FILTERS,
+                entries -> entries.stream()
+                        .anyMatch(entry -> entry.has(RespondSchema.RESPOND) && ConditionSchema.isUnconditional(entry)));
+    }
+
+    private static HeaderEditSpec edit(Values headers, Key<Values> message) {
+        return headers.find(message)
+                .map(edit -> new HeaderEditSpec(edit.need(SET), edit.need(ADD), edit.need(REMOVE)))
+                .orElse(HeaderEditSpec.NONE);
+    }
+
+    static RateLimitSpec rateLimit(Values limit) {
+        int requests = limit.need(REQUESTS);
+        return new RateLimitSpec(requests, limit.need(PER), limit.find(BURST).orElse(requests), limit.need(COUNTED));
+    }
+}

@@ -1,0 +1,195 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.core.certificates.CertificateChains;
+import io.scrimplb.app.core.certificates.Pem;
+import io.scrimplb.app.core.certificates.PemException;
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.ConfigNode;
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.schema.ConfigNode.Scalar;
+import io.scrimplb.app.model.schema.ConfigNode.Sequence;
+import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.wire.WireLimits;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Replaces the names of files in a document with their content, for {@code error-pages} and {@code auth.client-ca}. The load balancers that
+ * use these settings do not have the files. Not thread-safe.
+ */
+final class InlinedFiles {
+
+    /** Limit for one file in a directory of applications, which can name the same file thousands of times. */
+    private static final int MAX_CHARS_OF_DIRECTORY_FILE = WireLimits.MESSAGE_BYTES;
+
+    private static final String WITHOUT_PAGE = "; until then, clients get the default page";
+
+    private enum Kind {
+        PAGE("page", "an HTML file of at most 60 kB", "is not HTML, which begins with <"),
+        AUTHORITIES("authority", "a PEM file with its certificate", "has no certificate in PEM format");
+
+        private final String noun;
+        private final String wanted;
+        private final String fault;
+
+        Kind(String noun, String wanted, String fault) {
+            this.noun = noun;
+            this.wanted = wanted;
+            this.fault = fault;
+        }
+
+        /** Whether a text is the content itself, and not the name of a file. */
+        boolean isContent(String text) {
+            return this == PAGE ? ErrorPageSchema.isPage(text) : text.contains("-----BEGIN ");
+        }
+
+        /** What others may get of a file. A private key beside the certificates stays here. */
+        Optional<String> content(String file) {
+            try {
+                return this == PAGE
+                        ? Optional.of(file).filter(this::isContent)
+                        : Optional.of(Pem.of(CertificateChains.authorities(file)));
+            } catch (PemException bad) {
+                return Optional.empty();
+            }
+        }
+    }
+
+    private record Named(Path file, Kind kind) {}
+
+    private final Optional<Path> directory;
+    private final ProblemList problems;
+    private final Map<Named, String> contents = new LinkedHashMap<>();
+    private final ProblemList missingPages = new ProblemList();
+    private long chars;
+
+    private InlinedFiles(Optional<Path> directory, ProblemList problems) {
+        this.directory = directory;
+        this.problems = problems;
+    }
+
+    /** For the configuration of this process, which may name any file. */
+    static InlinedFiles anywhere(ProblemList problems) {
+        return new InlinedFiles(Optional.empty(), problems);
+    }
+
+    /** For authors who may not read all files of this process. Everybody can see a page, so they may name only files in their directory. */
+    static InlinedFiles within(Path directory, ProblemList problems) {
+        return new InlinedFiles(Optional.of(directory), problems);
+    }
+
+    /** The files that were read so far. */
+    List<Path> files() {
+        return contents.keySet().stream().map(Named::file).toList();
+    }
+
+    /** The pages that were left out so far, because their files cannot be used. Unlike an authority, a page protects nothing. */
+    List<ConfigProblem> missingPages() {
+        return missingPages.list();
+    }
+
+    /** Whether it is one of {@link #missingPages}. */
+    static boolean isMissingPage(ConfigProblem problem) {
+        return problem.message().endsWith(WITHOUT_PAGE);
+    }
+
+    ConfigNode apply(ConfigNode document) {
+        return apply(document, "", "");
+    }
+
+    /** @param parent the key whose value the node is */
+    private ConfigNode apply(ConfigNode node, String path, String parent) {
+        if (node instanceof Sequence sequence) {
+            List<ConfigNode> elements = new ArrayList<>();
+            for (ConfigNode element : sequence.elements()) {
+                elements.add(apply(element, path + "[" + elements.size() + "]", ""));
+            }
+            return new Sequence(sequence.origin(), elements);
+        }
+        if (!(node instanceof Mapping mapping)) {
+            return node;
+        }
+        Map<String, ConfigNode.Entry> entries = new LinkedHashMap<>();
+        mapping.entries().forEach((key, entry) -> {
+            String inner = Values.join(path, QuotedText.line(key));
+            Optional<Kind> kind = kind(parent, key);
+            Optional<ConfigNode> value = kind.isPresent() && entry.value() instanceof Scalar written
+                    ? inline(kind.get(), written, inner)
+                    : Optional.of(apply(entry.value(), inner, key));
+            value.ifPresent(kept -> entries.put(key, new ConfigNode.Entry(entry.keyOrigin(), kept)));
+        });
+        return new Mapping(mapping.origin(), entries);
+    }
+
+    private static Optional<Kind> kind(String parent, String key) {
+        if (AuthSchema.AUTH.matches(parent) && AuthSchema.CLIENT_CA.matches(key)) {
+            return Optional.of(Kind.AUTHORITIES);
+        }
+        // Another key may be one that protects and is indented too far. It must stay, so that the schema refuses it.
+        return ErrorPageSchema.ERROR_PAGES.matches(parent) && ErrorPageSchema.isStatus(key)
+                ? Optional.of(Kind.PAGE)
+                : Optional.empty();
+    }
+
+    /** Empty for a page that is left out. */
+    private Optional<ConfigNode> inline(Kind kind, Scalar written, String path) {
+        if (written.kind() != ConfigNode.Kind.TEXT || kind.isContent(written.text())) {
+            return Optional.of(written);
+        }
+        try {
+            Path file = ScalarTypes.FILE.parse(written.text());
+            String content =
+                    read(new Named(directory.map(base -> base.resolve(file)).orElse(file), kind), written);
+            chars += content.length();
+            if (directory.isPresent() && chars > MAX_CHARS_OF_DIRECTORY_FILE) {
+                throw new BadValueException(
+                        "is beyond the 1 MiB of pages and certificates that a backend can announce; shorten them");
+            }
+            return Optional.of(Scalar.of(written.origin(), content));
+        } catch (BadValueException bad) {
+            if (kind == Kind.PAGE) {
+                missingPages.add(written.origin(), path, bad.reason() + WITHOUT_PAGE);
+                return Optional.empty();
+            }
+            problems.add(written.origin(), path, bad.reason());
+            return Optional.of(new Scalar(written.origin(), ConfigNode.Kind.REPORTED, ""));
+        }
+    }
+
+    private String read(Named named, Scalar written) throws BadValueException {
+        String known = contents.get(named);
+        if (known != null) {
+            return known;
+        }
+        Kind kind = named.kind();
+        ProblemList faults = new ProblemList();
+        SourceFile.Opener opener = directory.isPresent()
+                ? file -> ContainedFile.open(directory.get(), file, WireLimits.PAGE_BYTES)
+                : Files::newInputStream;
+        Optional<String> content = SourceFile.read(named.file(), opener, written.origin(), "", faults)
+                .flatMap(kind::content);
+        if (content.isPresent()) {
+            contents.put(named, content.get());
+            return content.get();
+        }
+        String name = QuotedText.quote(written.text());
+        if (directory.isPresent()) {
+            // Always the same message, so that it does not reveal which files exist elsewhere.
+            throw new BadValueException(name + " is no usable " + kind.noun + "; put " + kind.wanted + " into "
+                    + QuotedText.printable(directory.get().toString()) + ", and name that one");
+        }
+        throw new BadValueException(
+                faults.isEmpty()
+                        ? name + " " + kind.fault + "; check that it is the right file"
+                        : name + ": " + faults.list().get(0).message());
+    }
+}

@@ -1,0 +1,60 @@
+package io.scrimplb.app.core.config;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.IOException;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The last valid text of each application file, in the state directory. So a mistake that a running process tolerates does not take the
+ * application, or its protection, away at the next start. Not thread-safe.
+ */
+final class LastValidFiles {
+    private final SavedStates files;
+    private final SavedState file;
+    private final JsonTrees json = new JsonTrees();
+    private Map<String, String> saved = Map.of();
+
+    LastValidFiles(SavedStates files) {
+        this.files = files;
+        this.file =
+                files.file("application-files.json", "an application whose file has a mistake is gone after a restart");
+    }
+
+    /** The texts by the path of their file. Blocks. */
+    Map<String, String> read() {
+        saved = file.read(this::parse).orElse(Map.of());
+        return saved;
+    }
+
+    private Map<String, String> parse(String text) throws IOException {
+        Map<String, String> texts = new TreeMap<>();
+        json.readTree(text)
+                .required("files")
+                .properties()
+                .forEach(one -> texts.put(one.getKey(), one.getValue().asText()));
+        return texts;
+    }
+
+    /** Saves the texts if they have changed, and if this process can have the state directory. */
+    void save(Map<String, String> texts) {
+        if (texts.equals(saved)) {
+            return;
+        }
+        try {
+            files.hold();
+        } catch (IOException notOurs) {
+            // The process before this one may be about to end. The next scan tries again.
+            return;
+        }
+        saved = texts;
+        var unused = file.save(() -> {
+            ObjectNode root = json.createObjectNode();
+            texts.forEach(root.putObject("files")::put);
+            return json.text(root);
+        });
+    }
+}

@@ -1,0 +1,83 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.application.ApplicationVersion;
+
+import io.scrimplb.app.model.schema.ConfigNode;
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.schema.ConfigNode.Scalar;
+import io.scrimplb.app.model.schema.ConfigNode.Sequence;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Merges two sources of the configuration, such as the environment over a file. */
+final class LayerMerge {
+    private LayerMerge() {}
+
+    /** All values of the upper layer, and those of the lower layer that it does not set. */
+    static Mapping merge(ConfigSchema schema, Mapping upper, Mapping lower) {
+        Optional<Scalar> provider = upper.find(ScrimpSchema.PROVIDER, Scalar.class);
+        boolean otherProvider = provider.isPresent()
+                && lower.find(ScrimpSchema.PROVIDER, Scalar.class)
+                        .filter(below ->
+                                !below.text().equalsIgnoreCase(provider.get().text()))
+                        .isPresent();
+        // The keys of the provider that is replaced would be unknown to the new one.
+        Mapping rest = otherProvider ? lower.without(ScrimpSchema.PROVIDER_CONFIG.name()) : lower;
+        return merge(schema.root(), upper, rest);
+    }
+
+    private static Mapping merge(ObjectType type, Mapping upper, Mapping lower) {
+        Map<String, ConfigNode.Entry> result = new LinkedHashMap<>(lower.entries());
+        upper.entries().forEach((name, entry) -> {
+            Optional<Key<?>> key =
+                    type.keys().stream().filter(known -> known.matches(name)).findFirst();
+            // The lower layer may use an alias.
+            key.ifPresent(known -> result.keySet().removeIf(known::matches));
+            ConfigNode.Entry below = lower.entries().get(name);
+            if (below != null
+                    && below.value() instanceof Mapping lowerObject
+                    && entry.value() instanceof Mapping upperObject
+                    && key.isPresent()
+                    && key.get().type() instanceof ObjectType inner) {
+                result.put(name, new ConfigNode.Entry(entry.keyOrigin(), merge(inner, upperObject, lowerObject)));
+            } else if (below != null
+                    && SettingsSchema.names(Setting.Trait.PROTECTIVE).contains(name)) {
+                result.put(name, SettingsLayers.merge(name, entry, below));
+            } else if (below != null
+                    && below.value() instanceof Sequence lowerList
+                    && entry.value() instanceof Sequence upperList) {
+                List<ConfigNode> all = upperList.elements().stream()
+                        .map(element -> keepingProtection(element, lowerList))
+                        .toList();
+                result.put(name, new ConfigNode.Entry(entry.keyOrigin(), new Sequence(upperList.origin(), all)));
+            } else {
+                result.put(name, entry);
+            }
+        });
+        return new Mapping(lower.origin(), result);
+    }
+
+    /** If an element of a list is an application, it keeps the protection of the one that it replaces. */
+    private static ConfigNode keepingProtection(ConfigNode element, Sequence lower) {
+        if (element instanceof Mapping application
+                && name(application).isPresent()
+                && !lower.elements().contains(element)) {
+            for (ConfigNode other : lower.elements()) {
+                if (other instanceof Mapping replaced && name(replaced).equals(name(application))) {
+                    return SettingsLayers.replace(application, replaced);
+                }
+            }
+        }
+        return element;
+    }
+
+    private static Optional<String> name(Mapping application) {
+        return application
+                .find(ApplicationSchema.NAME, Scalar.class)
+                .map(name -> ApplicationVersion.nameIn(name.text()));
+    }
+}

@@ -1,0 +1,111 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.application.LoginConfig;
+
+import java.util.ArrayList;
+import io.scrimplb.membership.AddressRange;
+import io.scrimplb.membership.PortRange;
+import io.scrimplb.proxy.ProxyOptions.Transport;
+import io.scrimplb.proxy.spec.LimitSpec;
+import io.scrimplb.proxy.spec.TimeoutSpec;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Settings for load balancers.
+ *
+ * @param pushPeriod how often the load balancer publishes its address, at least 1 s
+ * @param pushJitter each period is longer or shorter by a random time of at most this; not negative
+ * @param allowedListenPorts ports that backends may use on this load balancer; never empty
+ * @param allowedDomains domains that backends may use, {@code *.example.com} allowed; empty for all
+ * @param defaults settings of applications that set none themselves
+ * @param transport Netty transport
+ * @param trustedProxies proxies whose {@code X-Forwarded-For} and PROXY protocol headers are trusted
+ * @param identityProxies proxies that may send identity headers such as {@code Remote-User}; they are among the trusted proxies
+ * @param staticBackends applications on machines without a backend process; their names are unique
+ * @param sections the records that the {@link ConfigSection}s of the feature modules have made
+ */
+public record LoadBalancerConfig(
+        Duration pushPeriod,
+        Duration pushJitter,
+        TlsConfig tls,
+        List<PortRange> allowedListenPorts,
+        List<String> allowedDomains,
+        ApplicationDefaults defaults,
+        Transport transport,
+        List<AddressRange> trustedProxies,
+        List<AddressRange> identityProxies,
+        List<StaticBackendConfig> staticBackends,
+        Limits limits,
+        Timeouts timeouts,
+        List<LoginConfig> logins,
+        Optional<ConsoleConfig> console,
+ List<Record> sections) {
+    public LoadBalancerConfig {
+        allowedListenPorts = List.copyOf(allowedListenPorts);
+        allowedDomains = List.copyOf(allowedDomains);
+        trustedProxies = List.copyOf(trustedProxies);
+        identityProxies = List.copyOf(identityProxies);
+        staticBackends = List.copyOf(staticBackends);
+        logins = List.copyOf(logins);
+        sections = List.copyOf(sections);
+    }
+
+    /** The settings of a feature module, by the type of their record. Empty if the section is optional and absent. */
+    public <T> Optional<T> section(Class<T> type) {
+        return sections(type).stream().findFirst();
+    }
+
+    /** The sections whose records implement an interface. */
+    public <T> List<T> sections(Class<T> type) {
+        List<T> found = new ArrayList<>(1);
+        for (Record section : sections) {
+            if (type.isInstance(section)) {
+                found.add(type.cast(section));
+            }
+        }
+        return found;
+    }
+
+    /**
+     * Limits that protect the load balancer from clients and applications.
+     *
+     * @param headerBytes size of a request or response head in bytes, 1024 to 262144
+     * @param headerCount header lines, 1 to 1000
+     * @param connections client connections on all listeners together, at least 1
+     * @param connectionsPerClient client connections of one address, at least 1
+     * @param minBytesPerSecond rate below which a client is disconnected; 0 for none
+     * @param rateGrace time over which that rate is measured
+     * @param memoryBytes memory limit in bytes; empty for {@code auto}
+     */
+    public record Limits(
+            int headerBytes,
+            int headerCount,
+            int connections,
+            int connectionsPerClient,
+            int minBytesPerSecond,
+            Duration rateGrace,
+            OptionalLong memoryBytes) {
+        /** The limits that the proxy enforces. */
+        public LimitSpec toSpec() {
+            return new LimitSpec(
+                    headerBytes, headerCount, connections, connectionsPerClient, minBytesPerSecond, rateGrace);
+        }
+    }
+
+    /** Time limits, all positive. {@link TimeoutSpec} explains them; {@code tenantMaximum} limits those that tenants set. */
+    public record Timeouts(
+            Duration clientHeader,
+            Duration clientIdle,
+            Duration connect,
+            Duration firstByte,
+            Duration tunnelIdle,
+            Duration drain,
+            Duration tenantMaximum) {
+        public TimeoutSpec toSpec() {
+            return new TimeoutSpec(clientHeader, clientIdle, connect, firstByte, tunnelIdle, drain);
+        }
+    }
+}

@@ -1,0 +1,365 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.application.LoginConfig;
+
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.AddressRange;
+import io.scrimplb.membership.PortRange;
+import io.scrimplb.proxy.ProxyOptions.Transport;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+
+/** The keys of {@code load-balancer-config}. */
+final class LoadBalancerSchema {
+    private static final Duration DAY = Duration.ofDays(1);
+    /** The smallest value that is accepted. */
+    private static final long MIN_MEMORY_BYTES = 16L << 20;
+
+    private static final long MAX_MEMORY_BYTES = 1L << 40;
+
+    static final Key<Duration> PUSH_PERIOD = Key.of(
+                    "push-period",
+                    ScalarTypes.duration(Duration.ofSeconds(1), DAY),
+                    "How often the load balancer publishes its address to the provider.")
+            .defaultsTo("60s");
+    static final Key<Duration> PUSH_JITTER = Key.of(
+                    "push-jitter",
+                    ScalarTypes.duration(Duration.ZERO, DAY),
+                    "Each period is longer or shorter by a random time of at most this.")
+            .alias("jitter")
+            .defaultsTo("5s");
+    static final Key<String> GENERATOR = ignored("generator");
+    static final Key<String> GENERATOR_TARGET = ignored("generator-target");
+    static final Key<String> GENERATOR_STDOUT = ignored("generator-stdout");
+
+    /** Keys of old files that have no effect any more. */
+    static final List<Key<String>> IGNORED = List.of(GENERATOR, GENERATOR_TARGET, GENERATOR_STDOUT);
+
+    static final Key<Path> TLS_CHAIN = Key.of(
+            "tls-chain-location", ScalarTypes.FILE, "PEM file with the certificate and its intermediate certificates.");
+    static final Key<Path> TLS_KEY =
+            Key.of("tls-key-location", ScalarTypes.FILE, "PEM file with the private key of that certificate.");
+    static final Key<Path> CHAIN = Key.of(
+                    "chain", ScalarTypes.FILE, "PEM file with the certificate and its intermediate certificates.")
+            .mandatory();
+    static final Key<Path> KEY =
+            Key.of("key", ScalarTypes.FILE, "PEM file with the private key.").mandatory();
+    static final Key<List<Values>> CERTIFICATES = Key.of(
+            "certificates",
+            new ListType<>("certificates", ObjectType.optional(CHAIN, KEY)),
+            "More certificates. A client gets the one for the name that it asks for (SNI). The first"
+                    + " certificate of the file is the default.");
+    static final Key<Values> ACME = Key.of(
+            "acme",
+            AcmeSchema.ACME,
+            "Orders certificates automatically, from Let's Encrypt by default. A change needs a restart.");
+    static final Key<Path> STATE_DIR = Key.of(
+            "state-dir",
+            ScalarTypes.FILE,
+            "Directory for automatic certificates, the account at the authority and the last known backends."
+                    + " Each load balancer needs its own. Default: systemd's $STATE_DIRECTORY, else /var/lib/scrimplb,"
+                    + " else ~/.local/state/scrimplb. A change needs a restart.");
+    private static final ScalarType<TlsConfig.Redirect> REDIRECT_PORT = new ScalarType<>(
+            "port or off",
+            text -> text.equalsIgnoreCase("off")
+                    ? TlsConfig.Redirect.OFF
+                    : new TlsConfig.Redirect(TlsConfig.Redirect.Way.PORT, NetworkTypes.PORT.parse(text)));
+    static final Key<TlsConfig.Redirect> HTTPS_REDIRECT_PORT = Key.of(
+            "https-redirect-port",
+            REDIRECT_PORT,
+            "Port that redirects clients to https if there are certificates. Default: 80, or 8080 if port 80"
+                    + " cannot be bound. Applications that ask for this port are served at the https port instead.");
+    static final Key<List<Integer>> PLAIN_PORTS = Key.of(
+            "plain-ports",
+            new ListType<>("ports", NetworkTypes.PORT),
+            "Listen ports that stay plain HTTP even if there are certificates. Port 80 then serves the applications"
+                    + " that ask for it, and still redirects all others.");
+    static final Key<Boolean> HTTP2 = Key.of(
+                    "http2",
+                    ScalarTypes.BOOLEAN,
+                    "Whether clients may use HTTP/2. With false they use HTTP/1.1, and gRPC does not work.")
+            .defaultsTo("true");
+    static final Key<Boolean> HTTP3 = Key.of(
+                    "http3",
+                    ScalarTypes.BOOLEAN,
+                    "Whether clients may use HTTP/3. Each port with TLS then also listens on UDP: open it in the"
+                            + " firewall. Only on Linux.")
+            .defaultsTo("false");
+
+    static final Key<List<PortRange>> ALLOWED_LISTEN_PORTS = Key.of(
+                    "allowed-listen-ports",
+                    new ListType<>("ports and ranges", NetworkTypes.PORT_RANGE),
+                    "Listen ports that backends may ask for.")
+            .defaultsTo("80,443,8000-8999");
+    static final Key<List<String>> ALLOWED_DOMAINS = Key.of(
+            "allowed-domains",
+            new ListType<>("domains", NetworkTypes.DOMAIN),
+            "Domains that backends may claim. Default: any.");
+
+    /** A transport that no longer exists. Configuration files may still name it, and then get {@code auto}. */
+    static final String REMOVED_TRANSPORT = "io_uring";
+
+    static final Key<String> TRANSPORT = Key.of(
+                    "transport",
+                    ScalarTypes.choice("transport", transports()),
+                    "How the load balancer does network I/O. auto uses epoll if the system has it, else nio."
+                            + " io_uring is accepted for old configuration files and means auto. A change needs a restart.")
+            .defaultsTo("auto");
+    static final Key<List<List<AddressRange>>> TRUSTED_PROXIES = Key.of(
+            "trusted-proxies",
+            new ListType<>("networks and presets", ProxyNetworks.TYPE),
+            "Networks of the proxies in front of this load balancer, or the presets cloudflare and private. It trusts"
+                    + " their X-Forwarded-* headers and their PROXY protocol.");
+    static final Key<List<List<AddressRange>>> IDENTITY_PROXIES = Key.of(
+            "identity-proxies",
+            new ListType<>("networks and presets", ProxyNetworks.TYPE),
+            "Networks of the proxies in front that log users in. Only they may send headers such as Remote-User and"
+                    + " X-Original-URL, so they must remove these from the requests of their own clients, which a CDN"
+                    + " does not do. They also count as trusted-proxies.");
+
+    private static final ScalarType<HostPort> STATIC_ADDRESS = new ScalarType<>("host:port", text -> {
+        if (text.startsWith(LocalTargetSchema.UNIX + "/")) {
+            throw new BadValueException("is a Unix socket; write it as \"address\" in the load balancer's own file");
+        }
+        return NetworkTypes.HOST_PORT.parse(text);
+    });
+
+    static final Key<List<HostPort>> ADDRESSES = Key.of(
+            "addresses",
+            new ListType<>("host:port", STATIC_ADDRESS),
+            "Addresses of the application. Host names are looked up again every few seconds. Required, unless it has files or address, or a filter responds to all requests.");
+    /** The other keys of a static backend are in {@link ApplicationSchema}. */
+    static final Key<List<Values>> STATIC_BACKENDS = Key.of(
+            "static-backends",
+            new ListType<>(
+                    "static backends",
+                    ApplicationSchema.withCommon(
+                            ApplicationSchema.NAME, ADDRESSES, LocalTargetSchema.SOCKET, LocalTargetSchema.FILES)),
+            "Applications on machines where no 'scrimp backend' runs.");
+
+    static final Key<Long> HEADER_BYTES = Key.of(
+                    "header-bytes",
+                    ScalarTypes.size(1024, 256 * 1024),
+                    "Maximum size of the header of a request or response. If a request's is larger, the client gets"
+                            + " 431.")
+            .defaultsTo("32k");
+    static final Key<Integer> HEADER_COUNT = Key.of(
+                    "header-count",
+                    ScalarTypes.integer(1, 1000),
+                    "Maximum number of header lines in a request. If there are more, the client gets 431.")
+            .defaultsTo("100");
+    static final Key<Integer> CONNECTIONS = Key.of(
+                    "connections",
+                    ScalarTypes.integer(1, 10_000_000),
+                    "Maximum number of client connections, over all ports. Further ones are closed at once.")
+            .defaultsTo("20000");
+    static final Key<Integer> CONNECTIONS_PER_CLIENT = Key.of(
+                    "connections-per-client",
+                    ScalarTypes.integer(1, 1_000_000),
+                    "Maximum number of connections from one IPv4 address, or from one IPv6 network of 64 bits. Further"
+                            + " ones are closed at once. Does not apply to trusted-proxies.")
+            .defaultsTo("5000");
+    static final Key<Long> MIN_DATA_RATE = Key.of(
+                    "min-data-rate",
+                    ScalarTypes.size(0, 1_000_000),
+                    "Bytes per second that a client must send of an upload, or take of a response. Slower ones are"
+                            + " disconnected. Pauses of the application do not count. 0 turns this off.")
+            .defaultsTo("100");
+    static final Key<OptionalLong> MEMORY = Key.of(
+                    "memory",
+                    ScalarTypes.sizeOrAuto(MIN_MEMORY_BYTES, MAX_MEMORY_BYTES),
+                    "Memory for the whole process. A running JVM cannot change its limits, so start it with the options"
+                            + " that 'scrimp jvm-options lb' prints. auto: a quarter of the machine or container, at least"
+                            + " 128m or half of it, at most 1g.")
+            .defaultsTo("auto");
+    static final Key<Values> LIMITS = Key.of(
+            "limits",
+            ObjectType.implied(HEADER_BYTES, HEADER_COUNT, CONNECTIONS, CONNECTIONS_PER_CLIENT, MIN_DATA_RATE, MEMORY),
+            "Limits on what clients can use.");
+
+    static final Key<Duration> CLIENT_HEADER = Key.of(
+                    "client-header",
+                    TimeoutSchema.TIMEOUT,
+                    "Time for a client to send the header of a request. If it takes longer, it gets 408.")
+            .defaultsTo("10s");
+    static final Key<Duration> CLIENT_IDLE = Key.of(
+                    "client-idle",
+                    TimeoutSchema.TIMEOUT,
+                    "Time that a client connection may be idle between requests, or make no progress within one.")
+            .defaultsTo("60s");
+    static final Key<Duration> DATA_RATE_GRACE = Key.of(
+                    "data-rate-grace",
+                    ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1)),
+                    "Time over which min-data-rate is measured. A client may pause for this long.")
+            .defaultsTo("30s");
+    static final Key<Duration> DRAIN = Key.of(
+                    "drain", TimeoutSchema.TIMEOUT, "Time for running requests to finish when the load balancer stops.")
+            .defaultsTo("30s");
+    static final Key<Values> TIMEOUTS = Key.of(
+            "timeouts",
+            ObjectType.implied(
+                    CLIENT_HEADER,
+                    CLIENT_IDLE,
+                    DATA_RATE_GRACE,
+                    TimeoutSchema.CONNECT,
+                    TimeoutSchema.FIRST_BYTE,
+                    TimeoutSchema.TUNNEL_IDLE,
+                    TimeoutSchema.TENANT_MAXIMUM,
+                    DRAIN),
+            "Time limits.");
+
+    /** The type of the object, with the sections of the feature modules. */
+    static ObjectType with(List<ConfigSection> sections) {
+        List<Key<?>> keys = new ArrayList<>(List.of(
+                PUSH_PERIOD,
+                PUSH_JITTER,
+                TLS_CHAIN,
+                TLS_KEY,
+                CERTIFICATES,
+                ACME,
+                STATE_DIR,
+                HTTPS_REDIRECT_PORT,
+                PLAIN_PORTS,
+                HTTP2,
+                HTTP3,
+                ALLOWED_LISTEN_PORTS,
+                ALLOWED_DOMAINS));
+        keys.addAll(SettingsSchema.DEFAULTS);
+        keys.addAll(List.of(
+                TRANSPORT,
+                TRUSTED_PROXIES,
+                IDENTITY_PROXIES,
+                STATIC_BACKENDS,
+                LoginSchema.LOGINS,
+                ConsoleSchema.CONSOLE,
+                LIMITS,
+                TIMEOUTS));
+        for (ConfigSection section : sections) {
+            keys.add(section.key());
+        }
+        keys.addAll(IGNORED);
+        return new ObjectType(true, keys);
+    }
+
+    private LoadBalancerSchema() {}
+
+    /** Whether there are certificates or they are ordered. */
+    static boolean hasCertificates(Values values) {
+        return values.has(TLS_CHAIN)
+                || values.is(ACME, AcmeSchema::isOn)
+                || values.is(CERTIFICATES, list -> !list.isEmpty());
+    }
+
+    /** The networks that a key lists, with those of its presets. */
+    static List<AddressRange> networks(Values values, Key<List<List<AddressRange>>> key) {
+        return values.need(key).stream().flatMap(List::stream).toList();
+    }
+
+    private static Map<String, String> transports() {
+        Map<String, String> names = new LinkedHashMap<>();
+        List.of("auto", "epoll", REMOVED_TRANSPORT, "nio").forEach(name -> names.put(name, name));
+        return names;
+    }
+
+    private static Transport transport(String name) {
+        return switch (name) {
+            case "epoll" -> Transport.EPOLL;
+            case "nio" -> Transport.NIO;
+            default -> Transport.AUTO;
+        };
+    }
+
+    private static Key<String> ignored(String name) {
+        return Key.of(name, ScalarTypes.IGNORED, "Ignored. Old configuration files have it.");
+    }
+
+    static LoadBalancerConfig toConfig(Values root, List<ConfigSection> sections) {
+        Values values = root.need(ScrimpSchema.LOAD_BALANCER_CONFIG);
+        Values limits = values.need(LIMITS);
+        Values timeouts = values.need(TIMEOUTS);
+        List<Record> ofModules = new ArrayList<>();
+        for (ConfigSection section : sections) {
+            values.find(section.key()).ifPresent(written -> ofModules.add(section.toConfig(written, root)));
+        }
+        List<LoginConfig> logins = LoginSchema.toConfig(values.need(LoginSchema.LOGINS));
+        List<AddressRange> identityProxies = networks(values, IDENTITY_PROXIES);
+        return new LoadBalancerConfig(
+                values.need(PUSH_PERIOD),
+                values.need(PUSH_JITTER),
+                tls(values),
+                values.need(ALLOWED_LISTEN_PORTS),
+                values.need(ALLOWED_DOMAINS),
+                new ApplicationDefaults(values.written(SettingsSchema.DEFAULTS)),
+                transport(values.need(TRANSPORT)),
+                Stream.concat(networks(values, TRUSTED_PROXIES).stream(), identityProxies.stream())
+                        .toList(),
+                identityProxies,
+                values.need(STATIC_BACKENDS).stream()
+                        .map(LoadBalancerSchema::staticBackend)
+                        .toList(),
+                new LoadBalancerConfig.Limits(
+                        Math.toIntExact(limits.need(HEADER_BYTES)),
+                        limits.need(HEADER_COUNT),
+                        limits.need(CONNECTIONS),
+                        limits.need(CONNECTIONS_PER_CLIENT),
+                        Math.toIntExact(limits.need(MIN_DATA_RATE)),
+                        timeouts.need(DATA_RATE_GRACE),
+                        limits.need(MEMORY)),
+                new LoadBalancerConfig.Timeouts(
+                        timeouts.need(CLIENT_HEADER),
+                        timeouts.need(CLIENT_IDLE),
+                        timeouts.need(TimeoutSchema.CONNECT),
+                        timeouts.need(TimeoutSchema.FIRST_BYTE),
+                        timeouts.need(TimeoutSchema.TUNNEL_IDLE),
+                        timeouts.need(DRAIN),
+                        timeouts.need(TimeoutSchema.TENANT_MAXIMUM)),
+                logins,
+                values.find(ConsoleSchema.CONSOLE).map(console -> ConsoleSchema.toConfig(console, logins)), ofModules);
+    }
+
+    private static TlsConfig tls(Values values) {
+        List<TlsConfig.Certificate> certificates = new ArrayList<>();
+        if (values.has(TLS_CHAIN)) {
+            certificates.add(new TlsConfig.Certificate(values.need(TLS_CHAIN), values.need(TLS_KEY)));
+        }
+        values.need(CERTIFICATES)
+                .forEach(each -> certificates.add(new TlsConfig.Certificate(each.need(CHAIN), each.need(KEY))));
+        return new TlsConfig(
+                certificates,
+                values.find(ACME).map(AcmeSchema::toConfig).orElse(AcmeSchema.OFF),
+                values.find(STATE_DIR),
+                values.find(HTTPS_REDIRECT_PORT).orElse(TlsConfig.Redirect.DEFAULT),
+                values.need(PLAIN_PORTS),
+                values.need(HTTP2),
+                values.need(HTTP3));
+    }
+
+    static StaticBackendConfig staticBackend(Values values) {
+        return new StaticBackendConfig(
+                values.need(ApplicationSchema.NAME),
+                values.need(ADDRESSES),
+                values.find(ApplicationSchema.LISTEN_PORT),
+                values.need(ApplicationSchema.PROTOCOL),
+                values.need(ApplicationSchema.DOMAINS),
+                ApplicationSchema.paths(values),
+                values.find(ApplicationSchema.VERSION),
+                values.need(ApplicationSchema.WEIGHT),
+                ApplicationSchema.options(values),
+                LocalTargetSchema.toTarget(values, AllowedDirs.ANY));
+    }
+}

@@ -1,0 +1,104 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.application.ApplicationVersion;
+
+import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.schema.EffectiveValue;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.membership.Role;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A valid configuration.
+ *
+ * @param schema the keys with which it was read
+ * @param file the file that it was read from; empty if there is none
+ * @param values all effective values in the order of the schema, secrets masked
+ * @param warnings warnings, one line each
+ * @param skipped mistakes that do not keep it from being used: missing error pages, and files that are not read
+ * @param onlyOrchestrator whether it is for {@code scrimp orchestrator}, which opens no port for clients
+ * @param source reads the configuration again
+ */
+public record LoadedConfig(
+        ConfigSchema schema,
+        ScrimpConfig config,
+        Optional<Path> file,
+        List<EffectiveValue> values,
+        List<String> warnings,
+        List<ConfigProblem> skipped,
+        boolean onlyOrchestrator,
+        Source source) {
+    public LoadedConfig {
+        values = List.copyOf(values);
+        warnings = List.copyOf(warnings);
+        skipped = List.copyOf(skipped);
+    }
+
+    /** Whether a key at the top has a value from the file, the environment or a flag. */
+    public boolean isSet(String key) {
+        return values.stream()
+                .anyMatch(value -> value.path().equals(key) && !value.origin().equals(ValueOrigin.DEFAULT));
+    }
+
+    /**
+     * The directory whose applications this process offers. Files with {@code lb: true} have long named one that only a backend on their
+     * machine is meant to read.
+     */
+    public Optional<ApplicationDirectory> applicationDirectory() {
+        boolean ignored = onlyOrchestrator || config.role().equals(Optional.of(Role.LOAD_BALANCER));
+        return ignored ? Optional.empty() : config.backend().applicationDirectory();
+    }
+
+    /** Where the file, the environment or a flag defines an application; empty if none does. */
+    public Optional<ValueOrigin> originOf(String application) {
+        return applicationNames()
+                .filter(value -> ApplicationVersion.nameIn(value.text()).equals(application))
+                .map(EffectiveValue::origin)
+                .findFirst();
+    }
+
+    /** The names of the applications that {@code --app} defines. */
+    public Set<String> applicationsOfFlags() {
+        return applicationNames()
+                .filter(value -> value.origin() instanceof ValueOrigin.Flag)
+                .map(value -> ApplicationVersion.nameIn(value.text()))
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    private Stream<EffectiveValue> applicationNames() {
+        return values.stream()
+                .filter(value -> value.path().startsWith("backend-config.applications[")
+                        && value.path().matches("[^]]+]\\.name"));
+    }
+
+    /** The same with a change that also applies after each reload. */
+    public LoadedConfig map(UnaryOperator<ScrimpConfig> change) {
+        return new LoadedConfig(
+                schema, change.apply(config),
+                file,
+                values,
+                warnings,
+                skipped,
+                onlyOrchestrator,
+                () -> source.load().map(change));
+    }
+
+    /** Reads the same files, environment and flags again. */
+    @FunctionalInterface
+    public interface Source {
+        /** @throws ConfigException if the configuration is invalid now */
+        LoadedConfig load() throws ConfigException;
+    }
+
+    /** Leaves out the values, because there are many. */
+    @Override
+    public String toString() {
+        return "LoadedConfig[config=" + config + ", file=" + file + ", notes=" + warnings + "]";
+    }
+}

@@ -1,0 +1,74 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.LoginConfig;
+
+import io.scrimplb.proxy.spec.FilterSpec;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Why an {@code auth} cannot use the login that it names, so that clients get 503. The registry reports it for the applications that run,
+ * and the checks of a file or a document say it beforehand.
+ */
+public record LoginMisfit(String fault, String remedy) {
+
+    /** What keeps the filter from using its login on any host. */
+    public static Optional<LoginMisfit> of(AuthSpec auth, Optional<LoginConfig> named) {
+        if (named.isEmpty()) {
+            return Optional.of(new LoginMisfit(
+                    "names the login " + auth.login() + ", which this load balancer does not have",
+                    "add it to logins, or correct the name"));
+        }
+        LoginConfig login = named.get();
+        boolean hasRules = !auth.emails().isEmpty() || !auth.groups().isEmpty();
+        if (hasRules && login.kind() instanceof LoginConfig.Forward) {
+            return Optional.of(new LoginMisfit(
+                    "has emails or groups, which need a login with oidc",
+                    "set these rules in the service behind " + login.name()));
+        }
+        if (!hasRules && login.hasForeignProvider()) {
+            return Optional.of(new LoginMisfit(
+                    "would let in everybody who has an account at the provider of " + login.name(),
+                    "add emails or groups; \"emails\": \"*\" allows all of them"));
+        }
+        return Optional.empty();
+    }
+
+    /** For the hosts that a login does not cover. */
+    public static LoginMisfit outside(LoginConfig login) {
+        return new LoginMisfit(
+                "uses the login " + login.name() + " outside its domains", "add that to the domains of the login");
+    }
+
+    /**
+     * One line for each of these filters that would give 503.
+     *
+     * @param hosts those of the application, as far as they are known
+     */
+    public static List<String> among(List<FilterSpec> filters, Collection<String> hosts, List<LoginConfig> logins) {
+        return filters.stream()
+                .flatMap(filter -> line(filter, hosts, logins).stream())
+                .toList();
+    }
+
+    private static Optional<String> line(FilterSpec filter, Collection<String> hosts, List<LoginConfig> logins) {
+        if (!(filter.unconditional() instanceof AuthSpec auth) || auth.login().isEmpty()) {
+            return Optional.empty();
+        }
+        Optional<LoginConfig> named =
+                logins.stream().filter(one -> one.name().equals(auth.login())).findFirst();
+        return of(auth, named)
+                .map(misfit -> "auth " + misfit.text("clients"))
+                .or(() -> named.flatMap(login -> AuthSpec.hostsOf(filter, hosts).stream()
+                        .filter(host -> !login.covers(host))
+                        .findFirst()
+                        .map(host -> "auth " + outside(login).text("clients of " + host))));
+    }
+
+    /** The end of a sentence about the filter. */
+    public String text(String clients) {
+        return fault + ", so " + clients + " get 503: " + remedy;
+    }
+}

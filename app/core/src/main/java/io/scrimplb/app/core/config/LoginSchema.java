@@ -1,0 +1,193 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.application.LoginConfig;
+
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The keys of {@code logins}. */
+final class LoginSchema {
+
+    private static final ScalarType<String> COOKIE = new ScalarType<>("cookie name", text -> {
+        if (text.matches("[\\w.~!#$%&'+^`|-]{1,128}\\*?")) {
+            return text.replace("*", "");
+        }
+        throw new BadValueException("must be the name of a cookie, or its beginning, not " + QuotedText.quote(text));
+    });
+
+    private static final ScalarType<String> SIGN_IN_URL = new ScalarType<>("URL or path", text -> {
+        if (text.replace("{url}", "").matches("(https?://[^/]|/(?![/\\\\]))[!-z|~]{0,1024}")) {
+            return text;
+        }
+        throw new BadValueException("must be a URL or a path such as /oauth2/start?rd={url}, without other"
+                + " placeholders, not " + QuotedText.quote(text));
+    });
+
+    private static final ScalarType<String> DOMAIN = new ScalarType<>(NetworkTypes.DOMAIN.label(), text -> {
+        if (text.equals("*")) {
+            throw new BadValueException("a login needs its domains by name, such as example.com and *.example.com");
+        }
+        return NetworkTypes.DOMAIN.parse(text);
+    });
+
+    private static final ScalarType<URI> ISSUER_URL = new ScalarType<>("URL", text -> {
+        URI url = ScalarTypes.URL.parse(text);
+        if (!url.getScheme().equals("https") && !(url.getScheme().equals("http") && LoginConfig.Oidc.isLoopback(url))) {
+            throw new BadValueException(
+                    "must begin with https://, unless the provider is at localhost; for a private authority, set ca");
+        }
+        if (url.getRawQuery() != null || url.getRawFragment() != null || text.contains("/.well-known/")) {
+            throw new BadValueException(
+                    "must end before /.well-known, ? and #, as in https://auth.example.com/realms/home");
+        }
+        return url;
+    });
+
+    static final Key<String> NAME =
+            Key.of("name", ScalarTypes.NAME, "What the filter auth calls it.").mandatory();
+
+    static final Key<URI> URL = Key.of(
+            "url",
+            ScalarTypes.URL,
+            "Forward auth: is asked about each request. 2xx lets the request pass; other answers go to the client.");
+
+    static final Key<String> APPLICATION = Key.of(
+                    "application",
+                    ScalarTypes.NAME,
+                    "Your application that answers url, if this load balancer serves it. Default: the load balancer"
+                            + " connects to the host in url.")
+            .protective();
+
+    static final Key<String> SIGN_IN = Key.of(
+            "sign-in",
+            SIGN_IN_URL,
+            "Where a browser goes if url answers 401, such as /oauth2/start?rd={url}. {url} stands for the page that it"
+                    + " asked for.");
+
+    static final Key<URI> ISSUER = Key.of(
+                    "issuer",
+                    ISSUER_URL,
+                    "URL of the provider, as it names itself. Register https://DOMAIN/.scrimp/login/NAME/callback as redirect URI there.")
+            .mandatory();
+
+    static final Key<String> CLIENT_ID = Key.of("client-id", ScalarTypes.TEXT, "What the provider calls this client.")
+            .mandatory();
+
+    static final Key<String> CLIENT_SECRET = Key.of(
+                    "client-secret",
+                    ScalarTypes.TEXT,
+                    "The secret that the provider gave this client. A public client has none.")
+            .masked();
+
+    static final Key<PemTypes.Authorities> CA = Key.of(
+            "ca",
+            PemTypes.AUTHORITIES,
+            "PEM file with the authority that signed the provider's certificate. Default: the authorities that Java trusts.");
+
+    static final Key<List<String>> SCOPES = Key.of(
+            "scopes",
+            new ListType<>("scopes", ScalarTypes.TEXT),
+            "What to ask the provider for, besides openid. Default: email, profile and groups, as far as it offers them.");
+
+    static final Key<Duration> SESSION_TIME = Key.of(
+                    "session-time",
+                    ScalarTypes.duration(Duration.ofMinutes(1), Duration.ofDays(90)),
+                    "How long a login lasts. Whoever is removed at the provider keeps access until then.")
+            .defaultsTo("12h");
+
+    static final Key<Values> OIDC = Key.of(
+            "oidc",
+            ObjectType.optional(ISSUER, CLIENT_ID, CLIENT_SECRET, CA, SCOPES, SESSION_TIME),
+            "OpenID Connect, in place of url.");
+
+    static final Key<List<String>> HEADERS = Key.of(
+                    "headers",
+                    new ListType<>("header names", FilterSchema.HEADER_NAME),
+                    "Headers in which the login tells the application who the user is. They are removed from all"
+                            + " requests of clients.")
+            .defaultsTo("Remote-User,Remote-Groups,Remote-Email,Remote-Name");
+
+    static final Key<List<String>> COOKIES = Key.of(
+                    "cookies",
+                    new ListType<>("cookie names", COOKIE),
+                    "Session cookies of the service at url. No tenant gets a cookie whose name begins with one of these.")
+            .defaultsTo("authelia_session,authentik_,_oauth2_proxy");
+
+    static final Key<List<String>> DOMAINS = Key.of(
+                    "domains",
+                    new ListType<>("domains", DOMAIN),
+                    "Domains whose applications may use it, such as *.example.com.")
+            .mandatory()
+            .protective();
+
+    static final Key<List<Values>> LOGINS = Key.of(
+            "logins",
+            new ListType<>(
+                    "logins",
+                    ObjectType.optional(NAME, URL, APPLICATION, SIGN_IN, OIDC, HEADERS, COOKIES, DOMAINS)
+                            .checkedBy(LoginSchema::fault)),
+            "Services that log users in, for the filter auth. Should be the same on all load balancers.");
+
+    private LoginSchema() {}
+
+    private static Optional<String> fault(Values login) {
+        if (login.has(URL) == login.has(OIDC)) {
+            return Optional.of(login.has(URL) ? "has both url and oidc; remove one" : "needs url or oidc");
+        }
+        if (login.is(DOMAINS, List::isEmpty)) {
+            return Optional.of("domains is empty; add those whose applications may use this login");
+        }
+        return Stream.<Key<?>>of(APPLICATION, SIGN_IN, COOKIES)
+                .filter(key -> login.has(OIDC) && login.has(key))
+                .findFirst()
+                .map(key -> key.name() + " works only with url; remove it");
+    }
+
+    static void check(List<Values> logins, ProblemList problems) {
+        Set<String> names = new HashSet<>();
+        for (Values login : logins) {
+            if (login.is(NAME, name -> !names.add(name))) {
+                problems.add(login, NAME, "is already the name of another login");
+            }
+        }
+    }
+
+    static List<LoginConfig> toConfig(List<Values> logins) {
+        List<LoginConfig> all = new ArrayList<>();
+        for (Values login : logins) {
+            List<String> cookies = login.has(OIDC) ? List.of() : login.need(COOKIES);
+            all.add(new LoginConfig(login.need(NAME), kind(login), login.need(HEADERS), cookies, login.need(DOMAINS)));
+        }
+        return all;
+    }
+
+    private static LoginConfig.Kind kind(Values login) {
+        if (!login.has(OIDC)) {
+            return new LoginConfig.Forward(login.need(URL), login.find(APPLICATION), login.find(SIGN_IN));
+        }
+        Values oidc = login.need(OIDC);
+        return new LoginConfig.Oidc(
+                oidc.need(ISSUER),
+                oidc.need(CLIENT_ID),
+                oidc.find(CLIENT_SECRET),
+                oidc.find(CA).map(PemTypes.Authorities::pem),
+                oidc.need(SCOPES),
+                oidc.need(SESSION_TIME));
+    }
+}

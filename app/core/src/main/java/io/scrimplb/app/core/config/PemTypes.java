@@ -1,0 +1,102 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.core.certificates.CertificateChains;
+import io.scrimplb.app.core.certificates.Pem;
+import io.scrimplb.app.core.certificates.PemException;
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.membership.wire.WireLimits;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.security.cert.X509Certificate;
+import java.util.List;
+
+/** Types for keys that name a PEM file and need its content. */
+final class PemTypes {
+    /**
+     * Certificates of authorities.
+     *
+     * @param pem the certificates only. They are sent to the load balancers, which do not have the file.
+     */
+    record Authorities(Path file, String pem) {}
+
+    static final ScalarType<Authorities> AUTHORITIES = new ScalarType<>("PEM file", text -> {
+        Path file = ScalarTypes.FILE.parse(text);
+        try (InputStream in = Files.newInputStream(file)) {
+            String pem = Pem.of(CertificateChains.read(in.readNBytes(Pem.MAX_BYTES + 1)));
+            if (pem.length() > WireLimits.CA_CHARS) {
+                throw new BadValueException(
+                        QuotedText.quote(text) + " has more than "
+                                + WireLimits.CA_CHARS / 1024
+                                + " KiB of certificates; use a file with only the authority that signed the application's certificate");
+            }
+            return new Authorities(file, pem);
+        } catch (IOException failed) {
+            throw new BadValueException(QuotedText.quote(text) + ": " + SourceFile.reason(file, failed));
+        } catch (PemException bad) {
+            throw new BadValueException(QuotedText.quote(text) + " " + bad.getMessage());
+        }
+    });
+
+    /**
+     * The same for authors who may not be allowed to read all files that this process can read. The error message is
+     * always the same, so that it does not reveal which files exist and what they contain. Reads only regular files
+     * that are not empty, with a time limit, because reading a pipe or a file of the kernel may block forever.
+     */
+    static final ScalarType<Authorities> GUARDED_AUTHORITIES = new ScalarType<>(AUTHORITIES.label(), text -> {
+        try {
+            BasicFileAttributes attributes =
+                    Files.readAttributes(ScalarTypes.FILE.parse(text), BasicFileAttributes.class);
+            if (attributes.isRegularFile() && attributes.size() > 0) {
+                return TimeLimitedReader.FILES.read(() -> {
+                    try {
+                        return AUTHORITIES.parse(text);
+                    } catch (BadValueException bad) {
+                        throw new IOException(bad);
+                    }
+                });
+            }
+        } catch (IOException | BadValueException kept) {
+            // Reported below.
+        }
+        throw new BadValueException(QuotedText.quote(text)
+                + " has no usable certificates; check that the file exists, that this user may read"
+                + " it, and that it contains at most " + WireLimits.CA_CHARS / 1024
+                + " KiB of certificates in PEM format");
+    });
+
+    /** The certificates themselves instead of the name of a file, for authors on other machines. */
+    static final ScalarType<Authorities> INLINE_AUTHORITIES = new ScalarType<>("certificates in PEM format", text -> {
+        try {
+            String pem = Pem.of(CertificateChains.read(text.getBytes(StandardCharsets.UTF_8)));
+            if (pem.length() <= WireLimits.CA_CHARS) {
+                return new Authorities(Path.of(""), pem);
+            }
+        } catch (PemException bad) {
+            throw new BadValueException(
+                    "must be certificates in PEM format, from -----BEGIN CERTIFICATE----- on, but " + bad.getMessage());
+        }
+        throw new BadValueException("has more than " + WireLimits.CA_CHARS / 1024 + " KiB of certificates");
+    });
+
+    /** In configuration files, {@link InlinedFiles} has replaced the name of a file before. No message shows the text. */
+    static final ScalarType<List<X509Certificate>> CLIENT_AUTHORITIES = new ScalarType<>("PEM file", text -> {
+        if (text.contains("PRIVATE KEY-----")) {
+            throw new BadValueException("has a private key, which others would get; leave only the certificates");
+        }
+        try {
+            return CertificateChains.authorities(text);
+        } catch (PemException bad) {
+            throw new BadValueException("must be the certificates themselves, but " + bad.getMessage()
+                    + "; only a configuration file can name a file");
+        }
+    });
+
+    private PemTypes() {}
+}

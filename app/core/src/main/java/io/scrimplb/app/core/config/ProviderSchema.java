@@ -1,0 +1,136 @@
+package io.scrimplb.app.core.config;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import java.net.URI;
+import java.net.URL;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/** The keys of {@code provider-config} for each provider. */
+public final class ProviderSchema {
+    static final Key<String> IP = Key.of("ip", NetworkTypes.HOST_OPTIONAL_PORT, "Address of the load balancer.");
+    static final Key<Integer> PORT =
+            Key.of("port", NetworkTypes.PORT, "Cluster port of the load balancer. Default: 9999.");
+    static final Key<List<String>> ADDRESSES = Key.of(
+            "addresses",
+            new ListType<>("host:port", NetworkTypes.HOST_OPTIONAL_PORT),
+            "Addresses of several load balancers. Use either this or ip.");
+    static final Key<Path> PATH = Key.of(
+                    "path", ScalarTypes.FILE, "File in a shared folder, or the folder. The addresses are stored there.")
+            .mandatory();
+    static final Key<String> BUCKET =
+            Key.of("bucket", ScalarTypes.TEXT, "Name of the bucket.").mandatory();
+    static final Key<String> REGION = Key.of(
+            "region",
+            ScalarTypes.TEXT,
+            "Region of the bucket. Default: $AWS_REGION, else $AWS_DEFAULT_REGION, else us-east-1 if endpoint is set.");
+    static final Key<String> KEY =
+            Key.of("key", ScalarTypes.TEXT, "Name of the object that stores the addresses. Default: scrimplb.");
+    static final Key<URI> ENDPOINT =
+            Key.of("endpoint", ScalarTypes.URL, "URL of another store with the S3 API. Default: Amazon S3.");
+    static final Key<Boolean> PATH_STYLE = Key.of(
+            "path-style",
+            ScalarTypes.BOOLEAN,
+            "Puts the name of the bucket into the path instead of the host name. Default: true if endpoint"
+                    + " is set or the name has a dot.");
+    static final Key<URI> URL = Key.of("url", ScalarTypes.URL, "URL at which the addresses are stored.")
+            .mandatory();
+    static final Key<String> TOKEN = Key.of("token", ScalarTypes.TEXT, "Bearer token that is sent to the server.")
+            .masked();
+    static final Key<Boolean> WRITABLE = Key.of(
+            "writable",
+            ScalarTypes.BOOLEAN,
+            "Lets load balancers publish their address there with PUT. Default: false.");
+    static final Key<String> NAME = Key.of(
+                    "name",
+                    ScalarTypes.TEXT,
+                    "DNS name of the load balancers. SRV records of _scrimp._tcp.NAME are used if there are any,"
+                            + " else the addresses of the name.")
+            .mandatory();
+
+    private static final Map<String, ObjectType> BY_PROVIDER = byProvider();
+
+    /** The provider's type in lower case. */
+    public static final ScalarType<String> PROVIDER_TYPE = new ScalarType<>(String.join(" | ", BY_PROVIDER.keySet()), text -> {
+        String type = text.toLowerCase(Locale.ROOT);
+        if (!BY_PROVIDER.containsKey(type)) {
+            throw ScalarTypes.unknown("provider", text, BY_PROVIDER.keySet());
+        }
+        return type;
+    });
+
+    /** The keys of all providers, for environment variables, because the provider may be set in another place. */
+    public static final ObjectType ANY = anyProvider();
+
+    private ProviderSchema() {}
+
+    /** All providers, in the order of the reference page. */
+    static Map<String, ObjectType> all() {
+        return BY_PROVIDER;
+    }
+
+    /** The keys of a provider, whose type may be in upper or lower case. Empty if there is no such provider. */
+    static Optional<ObjectType> of(String type) {
+        return Optional.ofNullable(BY_PROVIDER.get(type.toLowerCase(Locale.ROOT)));
+    }
+
+    /** The values that were written, in the form that the provider's factory takes. */
+    public static ObjectNode toJson(String provider, Optional<Values> written) {
+        ObjectNode json = JsonNodeFactory.instance.objectNode();
+        written.ifPresent(values -> of(provider).orElseThrow().keys().stream()
+                .filter(values::has)
+                .forEach(key -> values.find(key).ifPresent(value -> put(json, key.name(), value))));
+        return json;
+    }
+
+    private static void put(ObjectNode json, String name, Object value) {
+        if (value instanceof Boolean flag) {
+            json.put(name, flag);
+        } else if (value instanceof Integer number) {
+            json.put(name, number);
+        } else if (value instanceof List<?> list) {
+            ArrayNode array = json.putArray(name);
+            list.forEach(element -> array.add(element.toString()));
+        } else {
+            json.put(name, value.toString());
+        }
+    }
+
+    private static Map<String, ObjectType> byProvider() {
+        Map<String, ObjectType> types = new LinkedHashMap<>();
+        types.put("manual", ObjectType.optional(IP, PORT, ADDRESSES));
+        types.put("file", ObjectType.optional(PATH));
+        types.put("s3", ObjectType.optional(BUCKET, REGION, KEY, ENDPOINT, PATH_STYLE));
+        types.put("http", ObjectType.optional(URL, TOKEN, WRITABLE));
+        types.put("dns", ObjectType.optional(NAME, PORT));
+        types.put("dummy", ObjectType.optional());
+        return types;
+    }
+
+    private static ObjectType anyProvider() {
+        List<Key<?>> keys = new ArrayList<>();
+        for (ObjectType type : BY_PROVIDER.values()) {
+            for (Key<?> key : type.keys()) {
+                if (keys.stream().noneMatch(known -> known.name().equals(key.name()))) {
+                    // Whether a key is required depends on the provider.
+                    keys.add(key.optional());
+                }
+            }
+        }
+        return new ObjectType(false, keys);
+    }
+}

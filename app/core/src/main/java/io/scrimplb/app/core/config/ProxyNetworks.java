@@ -1,0 +1,57 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.membership.AddressRange;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/** An entry of {@code trusted-proxies}, {@code allow} and the like: a network, or the name of a preset that stands for several. */
+public final class ProxyNetworks {
+    /**
+     * The addresses from which Cloudflare connects to origin servers. Source: www.cloudflare.com/ips, as copies of that list had it in
+     * November 2026.
+     */
+    private static final String CLOUDFLARE = """
+            103.21.244.0/22 103.22.200.0/22 103.31.4.0/22 104.16.0.0/13 104.24.0.0/14 108.162.192.0/18 131.0.72.0/22
+            141.101.64.0/18 162.158.0.0/15 172.64.0.0/13 173.245.48.0/20 188.114.96.0/20 190.93.240.0/20
+            197.234.240.0/22 198.41.128.0/17
+            2400:cb00::/32 2405:8100::/32 2405:b500::/32 2606:4700::/32 2803:f800::/32 2a06:98c0::/29 2c0f:f248::/32
+            """;
+
+    /** RFC 1918, RFC 4193 and loopback. Not 100.64.0.0/10 or link-local addresses, which the other customers of a provider may have. */
+    private static final String PRIVATE = "10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 127.0.0.0/8 fc00::/7 ::1";
+
+    public static final ScalarType<List<AddressRange>> TYPE = new ScalarType<>("network or preset", ProxyNetworks::parse);
+
+    private ProxyNetworks() {}
+
+    /** The networks of a list of entries, in CIDR form. Each appears once, or a short list of presets could cause much matching. */
+    static List<String> texts(List<List<AddressRange>> entries) {
+        return entries.stream()
+                .flatMap(List::stream)
+                .map(AddressRange::toString)
+                .distinct()
+                .toList();
+    }
+
+    private static List<AddressRange> parse(String text) throws BadValueException {
+        return switch (text.toLowerCase(Locale.ROOT)) {
+            case "cloudflare" -> networks(CLOUDFLARE);
+            case "private" -> networks(PRIVATE);
+            default ->
+                List.of(AddressRange.parse(text)
+                        .orElseThrow(() -> new BadValueException(
+                                "must be a network such as 10.0.0.0/8 or fd00::/8, or the preset cloudflare or private, not "
+                                        + QuotedText.quote(text))));
+        };
+    }
+
+    private static List<AddressRange> networks(String preset) {
+        return Stream.of(preset.strip().split("\\s+"))
+                .map(network -> AddressRange.parse(network).orElseThrow())
+                .toList();
+    }
+}

@@ -1,0 +1,117 @@
+package io.scrimplb.app.core.config;
+
+import java.util.ArrayList;
+import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.membership.Role;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What came of reading the configuration again.
+ *
+ * @param applied false if the file has a mistake, so that nothing has changed
+ * @param errors one line each. If it was applied, they are those of {@code application-config-dir} and {@link LoadedConfig#skipped}
+ * @param needRestart the keys whose values differ from those at the start, and that apply only after a restart
+ */
+public record Reload(boolean applied, List<String> errors, List<String> needRestart) {
+    private static final Logger log = LoggerFactory.getLogger(Reload.class);
+
+    private static final String BALANCER = ScrimpSchema.LOAD_BALANCER_CONFIG.name() + ".";
+    private static final String APPLICATIONS =
+            ScrimpSchema.BACKEND_CONFIG.name() + "." + ScrimpSchema.APPLICATIONS.name();
+
+    /** The common keys of {@code load-balancer-config} that a load balancer reads only at its start. */
+    private static final List<String> FIXED = List.of(
+            "push-period",
+            "push-jitter",
+            "acme",
+            "state-dir",
+            "transport",
+            "limits.memory");
+
+    public Reload {
+        errors = List.copyOf(errors);
+        needRestart = List.copyOf(needRestart);
+    }
+
+    /**
+     * Reads the configuration again, and logs the result.
+     *
+     * @param started the configuration with which the process has started
+     * @param apply puts a valid configuration in force
+     */
+    public static Reload run(LoadedConfig started, Role role, Consumer<LoadedConfig> apply) {
+        try {
+            LoadedConfig fresh = started.source().load();
+            if (role == Role.LOAD_BALANCER) {
+                StaticBackendLimit.check(fresh);
+            }
+            fresh.skipped().forEach(problem -> log.warn("{}", problem));
+            fresh.warnings().forEach(note -> log.warn("{}", note));
+            apply.accept(fresh);
+            List<String> keys = needRestart(started, fresh, role);
+            log.info(
+                    "configuration reloaded{}",
+                    keys.isEmpty() ? "" : "; these changes need a restart: " + String.join(", ", keys));
+            List<ConfigProblem> broken = fresh.applicationDirectory()
+                    .map(directory -> directory.read().problems())
+                    .orElse(List.of());
+            return new Reload(
+                    true,
+                    lines(Stream.concat(fresh.skipped().stream(), broken.stream())
+                            .toList()),
+                    keys);
+        } catch (ConfigException e) {
+            e.problems().forEach(problem -> log.error("not reloaded: {}", problem));
+            return new Reload(false, lines(e.problems()), List.of());
+        } catch (RuntimeException e) {
+            log.error("not reloaded, please report this: {}", e.toString());
+            return new Reload(false, List.of("the program has a fault, please report this: " + e), List.of());
+        }
+    }
+
+    private static List<String> lines(List<ConfigProblem> problems) {
+        return problems.stream().map(ConfigProblem::toString).toList();
+    }
+
+    private static List<String> needRestart(LoadedConfig started, LoadedConfig fresh, Role role) {
+        Map<String, String> before = values(started);
+        Map<String, String> after = values(fresh);
+        List<String> fixed = new ArrayList<>(FIXED);
+        for (ConfigSection section : started.schema().sections()) {
+            if (!section.isReloadable()) {
+                fixed.add(section.key().name());
+            }
+        }
+        return Stream.concat(before.keySet().stream(), after.keySet().stream())
+                .filter(path -> !Objects.equals(before.get(path), after.get(path)))
+                .flatMap(path -> fixedKey(path, role, fixed).stream())
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    private static Map<String, String> values(LoadedConfig config) {
+        Map<String, String> values = new HashMap<>();
+        config.values().forEach(value -> values.put(value.path(), value.text() + ' ' + value.fingerprint()));
+        return values;
+    }
+
+    /** The key to name for a value; empty if a reload applies it, or if the role ignores it. */
+    private static Optional<String> fixedKey(String path, Role role, List<String> fixed) {
+        if (!path.startsWith(BALANCER)) {
+            return EffectiveConfig.isWithin(path, APPLICATIONS) ? Optional.empty() : Optional.of(path);
+        }
+        return fixed.stream()
+                .map(key -> BALANCER + key)
+                .filter(key -> role == Role.LOAD_BALANCER && EffectiveConfig.isWithin(path, key))
+                .findFirst();
+    }
+}

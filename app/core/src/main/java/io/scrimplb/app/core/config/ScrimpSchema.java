@@ -1,0 +1,246 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.EffectiveValue;
+import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.membership.trust.Invitation;
+import io.scrimplb.membership.trust.JoinToken;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The top-level keys of the configuration. Large objects have their own schemas, and {@link ConfigSchema} adds those of the feature modules. */
+public final class ScrimpSchema {
+    static final Key<Boolean> LB = Key.of(
+            "lb",
+            ScalarTypes.BOOLEAN,
+            "Role of this file: true for a load balancer, false for a backend. It must match the command.");
+    static final Key<InetAddress> BIND_ADDRESS = Key.of(
+            "bind-address",
+            NetworkTypes.ADDRESS,
+            "Address on which the cluster port listens. Default: all"
+                    + " addresses. Default in an open cluster: the first private address, else loopback; 0.0.0.0 means the"
+                    + " same, and public addresses are refused.");
+    static final Key<Integer> PORT = Key.of(
+            "port",
+            NetworkTypes.BIND_PORT,
+            "Cluster port. Default: " + ClusterConfig.LOAD_BALANCER_PORT + " on a load balancer, "
+                    + ClusterConfig.BACKEND_PORT
+                    + " on a backend. If the port is in use, a backend takes the next free one. 0 lets the system"
+                    + " choose.");
+    static final Key<String> CLUSTER_NAME = Key.of(
+                    "cluster-name",
+                    ScalarTypes.NAME,
+                    "Name of the cluster. Members join only members with the same name.")
+            .defaultsTo("scrimp");
+    static final Key<String> CLUSTER_SECRET = Key.of(
+                    "cluster-secret",
+                    SecretChecks.SECRET,
+                    "Secret that all members share. It keeps strangers out and encrypts what members send each"
+                            + " other. Default: the one in state-dir. A load balancer without a provider and without --join makes it"
+                            + " there.")
+            .masked();
+    static final Key<String> PREVIOUS_CLUSTER_SECRET = Key.of(
+                    "previous-cluster-secret",
+                    SecretChecks.SECRET,
+                    "The old secret. Set it while you change cluster-secret on one member after the other; both are"
+                            + " then accepted.")
+            .masked();
+    static final Key<Boolean> ALLOW_WEAK_SECRET = Key.of(
+                    "allow-weak-secret",
+                    ScalarTypes.BOOLEAN,
+                    "Accepts a secret that is short or has a pattern. Anyone who reaches the cluster port can then"
+                            + " guess it offline.")
+            .defaultsTo("false");
+    static final Key<JoinToken> JOIN_TOKEN = Key.of(
+                    "join-token",
+                    SecretChecks.JOIN_TOKEN,
+                    "Lets a backend join without the secret, and limits what it may offer. 'scrimp token create'"
+                            + " makes one.")
+            .masked();
+    static final Key<Invitation> INVITATION = Key.of(
+                    "invitation",
+                    SecretChecks.INVITATION,
+                    "What 'scrimp invite' has printed for this machine; the same as --join with it. It is used at the first"
+                            + " start, and may stay here. It takes the place of cluster-secret and join-token.")
+            .masked();
+    static final Key<InetAddress> ADVERTISE_ADDRESS = Key.of(
+            "advertise-address",
+            NetworkTypes.ADDRESS,
+            "Address at which others reach this member and its applications. Set it behind NAT and in"
+                    + " containers. Default: bind-address, or what resolver finds if that is all addresses.");
+    static final Key<Integer> ADVERTISE_PORT = Key.of(
+                    "advertise-port",
+                    NetworkTypes.BIND_PORT,
+                    "Port at which others reach this member. Set it if NAT or a container changes the port. 0 means"
+                            + " the port that it listens on.")
+            .defaultsTo("0");
+    static final Key<String> PROVIDER = Key.of(
+                    "provider",
+                    ProviderSchema.PROVIDER_TYPE,
+                    "Where the addresses of load balancers are stored, so that other members find them. dummy stores"
+                            + " nothing.")
+            .defaultsTo("dummy");
+    static final Key<Values> PROVIDER_CONFIG =
+            Key.of("provider-config", ProviderSchema.ANY, "Settings of the provider, listed at the end of this page.");
+    public static final Key<String> RESOLVER = Key.of(
+                    "resolver",
+                    NetworkTypes.RESOLVER,
+                    "How this member finds its own address, to publish it and, if it listens on all addresses, to"
+                            + " tell it to others. auto takes the address from which the default route sends.")
+            .defaultsTo("auto");
+    static final Key<Optional<HostPort>> ADMIN_ADDRESS = Key.of(
+            "admin-address",
+            NetworkTypes.ADMIN_ADDRESS,
+            "Address for health checks, metrics and status. Default: 127.0.0.1:9494 on a load balancer,"
+                    + " 127.0.0.1:9495 on a backend.");
+    static final Key<String> ADMIN_TOKEN = Key.of(
+                    "admin-token",
+                    ScalarTypes.TEXT,
+                    "Bearer token that clients of the admin address must send. Required unless admin-address is"
+                            + " loopback.")
+            .masked();
+    static final Key<Boolean> GENERATE_ADMIN_TOKEN = Key.of(
+                    "generate-admin-token",
+                    ScalarTypes.BOOLEAN,
+                    "Without an admin-token, makes one and keeps it in the state directory. The units of the Debian"
+                            + " package set this.")
+            .defaultsTo("false");
+    public static final Key<Values> LOAD_BALANCER_CONFIG = Key.of(
+            "load-balancer-config",
+            LoadBalancerSchema.with(List.of()),
+            "Settings of a load balancer. Backends ignore them.");
+
+    static final Key<Path> APPLICATION_CONFIG_DIR = Key.of(
+            "application-config-dir",
+            ScalarTypes.FILE,
+            "Directory with *.scrimp.json and *.scrimp.yaml files, each with one application or a list of"
+                    + " them. Changes apply without a restart. The files cannot read the environment, and links that"
+                    + " lead out of the directory are not followed.");
+    static final Key<List<Path>> ALLOWED_DIRS = Key.of(
+            "allowed-dirs",
+            new ListType<>("directories", LocalTargetSchema.DIRECTORY),
+            "Directories within which the files of application-config-dir may name directories and Unix sockets. Default: none.");
+    static final Key<List<Values>> APPLICATIONS = Key.of(
+            "applications",
+            new ListType<>("applications", ApplicationSchema.APPLICATION),
+            "Applications of this machine. scrimp reload applies changes.");
+    static final Key<Duration> BACKEND_DRAIN = Key.of(
+                    "drain",
+                    TimeoutSchema.TIMEOUT,
+                    "Time for running requests to finish when the backend stops, and for scrimp drain --wait.")
+            .defaultsTo("30s");
+    static final Key<Values> BACKEND_TIMEOUTS = Key.of("timeouts", ObjectType.implied(BACKEND_DRAIN), "Time limits.");
+    static final Key<TunnelMode> TUNNEL = Key.of(
+            "tunnel",
+            ScalarTypes.choice("mode", TunnelMode.class),
+            "With on, the backend connects to the load balancers, and requests come back encrypted through these"
+                    + " connections. With auto, a load balancer connects directly instead if that works within a"
+                    + " private network. Needs cluster-secret or join-token. Default: auto with a join-token, or"
+                    + " with a cluster-secret if the backend joins only its own machine and has no bind-address or"
+                    + " advertise-address; else off. For the applications of a load balancer: auto.");
+    static final Key<Values> BACKEND_CONFIG = Key.of(
+            "backend-config",
+            ObjectType.implied(
+                    APPLICATION_CONFIG_DIR,
+                    ALLOWED_DIRS,
+                    SleepSchema.ALLOWED_UNITS,
+                    DockerConfig.DOCKER,
+                    TUNNEL,
+                    BACKEND_TIMEOUTS,
+                    APPLICATIONS),
+            "The applications of this machine. A backend announces them; a load balancer [serves them itself](../how-to/applications.md).");
+
+    static final ObjectType ROOT = ObjectType.implied(
+            LB,
+            BIND_ADDRESS,
+            PORT,
+            CLUSTER_NAME,
+            CLUSTER_SECRET,
+            PREVIOUS_CLUSTER_SECRET,
+            ALLOW_WEAK_SECRET,
+            JOIN_TOKEN,
+            INVITATION,
+            ADVERTISE_ADDRESS,
+            ADVERTISE_PORT,
+            PROVIDER,
+            PROVIDER_CONFIG,
+            RESOLVER,
+            ADMIN_ADDRESS,
+            ADMIN_TOKEN,
+            GENERATE_ADMIN_TOKEN,
+            LOAD_BALANCER_CONFIG,
+            BACKEND_CONFIG);
+
+    private ScrimpSchema() {}
+
+    /** Fills in the defaults that depend on the role. Shows both if the role is unknown. */
+    static List<EffectiveValue> withRoleDefaults(List<EffectiveValue> values, Values root, Optional<Role> role) {
+        Optional<Role> known = role.or(() -> role(root));
+        Map<String, String> defaults = Map.of(
+                PORT.name(), byRole(known, ClusterConfig.LOAD_BALANCER_PORT, ClusterConfig.BACKEND_PORT),
+                ADMIN_ADDRESS.name(), byRole(known, AdminConfig.LOAD_BALANCER_DEFAULT, AdminConfig.BACKEND_DEFAULT));
+        return values.stream()
+                .map(value -> value.text().equals(EffectiveValue.NOT_SET) && defaults.containsKey(value.path())
+                        ? new EffectiveValue(value.path(), defaults.get(value.path()), value.origin())
+                        : value)
+                .toList();
+    }
+
+    private static String byRole(Optional<Role> role, Object loadBalancer, Object backend) {
+        return role.map(known -> String.valueOf(known == Role.LOAD_BALANCER ? loadBalancer : backend))
+                .orElse(loadBalancer + " (load balancer), " + backend + " (backend)");
+    }
+
+    private static Optional<Role> role(Values root) {
+        return root.find(LB).map(lb -> lb ? Role.LOAD_BALANCER : Role.BACKEND);
+    }
+
+    static ScrimpConfig toConfig(Values root, List<ConfigSection> sections) {
+        Optional<Optional<HostPort>> admin = root.find(ADMIN_ADDRESS);
+        Values backend = root.need(BACKEND_CONFIG);
+        return new ScrimpConfig(
+                role(root),
+                new ClusterConfig(
+                        root.find(BIND_ADDRESS),
+                        root.find(PORT),
+                        root.need(CLUSTER_NAME),
+                        SecretChecks.secret(root, CLUSTER_SECRET),
+                        SecretChecks.secret(root, PREVIOUS_CLUSTER_SECRET),
+                        root.find(JOIN_TOKEN),
+                        root.find(INVITATION),
+                        root.find(ADVERTISE_ADDRESS),
+                        root.need(ADVERTISE_PORT)),
+                new SeedSourceConfig(
+                        root.need(PROVIDER),
+                        ProviderSchema.toJson(root.need(PROVIDER), root.find(PROVIDER_CONFIG)),
+                        root.need(RESOLVER)),
+                new AdminConfig(
+                        admin.flatMap(address -> address),
+                        admin.isPresent() && admin.get().isEmpty(),
+                        root.find(ADMIN_TOKEN),
+                        root.need(GENERATE_ADMIN_TOKEN)),
+                LoadBalancerSchema.toConfig(root, sections),
+                new BackendConfig(
+                        backend.find(APPLICATION_CONFIG_DIR),
+                        backend.need(ALLOWED_DIRS),
+                        backend.need(SleepSchema.ALLOWED_UNITS),
+                        backend.need(BACKEND_TIMEOUTS).need(BACKEND_DRAIN),
+                        backend.need(APPLICATIONS).stream()
+                                .flatMap(values -> ApplicationSchema.toConfigs(values, AllowedDirs.ANY).stream())
+                                .toList(),
+                        backend.find(TUNNEL),
+                        DockerConfig.of(backend)));
+    }
+}

@@ -1,0 +1,129 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.membership.trust.Invitation;
+import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.membership.trust.SecretException;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Types and checks for cluster secrets and join tokens. No message shows any part of them. */
+public final class SecretChecks {
+    /** Any text. Its strength is checked later, because that depends on {@code allow-weak-secret}. */
+    public static final ScalarType<String> SECRET = new ScalarType<>("secret", ScalarTypes.TEXT::parse);
+
+    public static final ScalarType<JoinToken> JOIN_TOKEN = new ScalarType<>("join token", text -> {
+        if (text.isBlank()) {
+            // Reports an empty text as for all other keys.
+            ScalarTypes.TEXT.parse(text);
+        }
+        try {
+            return JoinToken.parse(text);
+        } catch (SecretException bad) {
+            throw new BadValueException(reason(bad));
+        }
+    });
+
+    static final ScalarType<Invitation> INVITATION = new ScalarType<>("invitation", text -> {
+        try {
+            return Invitation.parse(ScalarTypes.TEXT.parse(text));
+        } catch (SecretException bad) {
+            throw new BadValueException(reason(bad));
+        }
+    });
+
+    private final ProblemList problems;
+
+    public SecretChecks(ProblemList problems) {
+        this.problems = problems;
+    }
+
+    /** @param role the role in which the process starts; empty if it starts none */
+    void check(Values root, Optional<Role> role) {
+        checkStrength(root, root, ScrimpSchema.CLUSTER_SECRET);
+        checkStrength(root, root, ScrimpSchema.PREVIOUS_CLUSTER_SECRET);
+        boolean secret = root.has(ScrimpSchema.CLUSTER_SECRET);
+        if (root.has(ScrimpSchema.PREVIOUS_CLUSTER_SECRET) && !secret) {
+            problems.add(
+                    root,
+                    ScrimpSchema.PREVIOUS_CLUSTER_SECRET,
+                    "is set without cluster-secret; it is needed only while the secret changes, so rename it to"
+                            + " cluster-secret");
+        }
+        if (!isClosed(root) && role.equals(Optional.of(Role.BACKEND))) {
+            root.find(ScrimpSchema.BACKEND_CONFIG)
+                    .filter(backend -> backend.is(ScrimpSchema.TUNNEL, mode -> mode != TunnelMode.OFF))
+                    .ifPresent(backend -> problems.add(
+                            backend,
+                            ScrimpSchema.TUNNEL,
+                            "needs cluster-secret or join-token, so that no stranger gets into this machine; 'scrimp"
+                                    + " secret' prints a secret for all members"));
+        }
+        if (!root.has(ScrimpSchema.JOIN_TOKEN) || role.isEmpty()) {
+            return;
+        }
+        if (role.get() == Role.LOAD_BALANCER) {
+            problems.add(
+                    root,
+                    ScrimpSchema.JOIN_TOKEN,
+                    "is for backends; a load balancer needs the cluster secret, so "
+                            + (secret ? "remove the token" : "set cluster-secret instead"));
+        } else if (secret) {
+            problems.add(
+                    root,
+                    ScrimpSchema.CLUSTER_SECRET,
+                    "is set together with join-token; remove cluster-secret, because the limits of a token apply only to a"
+                            + " backend without the secret");
+        }
+    }
+
+    /** Whether the process will have a credential: one that is configured, or one that it makes or has saved. */
+    static boolean isClosed(Values root) {
+        return Stream.of(ScrimpSchema.CLUSTER_SECRET, ScrimpSchema.JOIN_TOKEN, ScrimpSchema.INVITATION)
+                        .anyMatch(root::has)
+                || !root.has(ScrimpSchema.PROVIDER);
+    }
+
+    /** The secret, after {@link #check} has found no problem. */
+    static Optional<ClusterSecret> secret(Values root, Key<String> key) {
+        return secret(root, root, key);
+    }
+
+    /** The same for a key of an object below the root. */
+    public static Optional<ClusterSecret> secret(Values root, Values object, Key<String> key) {
+        return object.find(key).map(text -> {
+            try {
+                return ClusterSecret.parse(text, root.need(ScrimpSchema.ALLOW_WEAK_SECRET));
+            } catch (SecretException checkedBefore) {
+                throw new IllegalStateException(key.name() + " was not checked");
+            }
+        });
+    }
+
+    /** Reports a secret that is malformed, or weak without {@code allow-weak-secret}. */
+    public void checkStrength(Values root, Values object, Key<String> key) {
+        object.find(key).ifPresent(text -> {
+            try {
+                ClusterSecret.parse(
+                        text, root.find(ScrimpSchema.ALLOW_WEAK_SECRET).orElse(false));
+            } catch (SecretException bad) {
+                problems.add(object, key, reason(bad));
+            }
+        });
+    }
+
+    /** The message without its key, which may not be the one that the user wrote. */
+    private static String reason(SecretException bad) {
+        String message = String.valueOf(bad.getMessage());
+        int colon = message.indexOf(": ");
+        return colon < 0 ? message : message.substring(colon + 2);
+    }
+}

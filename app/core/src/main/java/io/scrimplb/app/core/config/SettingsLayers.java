@@ -1,0 +1,104 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.ConfigNode;
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.schema.ConfigNode.Scalar;
+import io.scrimplb.app.model.schema.ConfigNode.Sequence;
+import io.scrimplb.app.model.schema.JsonText;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+
+/** Lays one source of an application's settings over another. Protection goes only if somebody removes it by name. */
+final class SettingsLayers {
+    private SettingsLayers() {}
+
+    /** The keys of both layers. Filters add up; for any other key, the upper layer counts. A null sets nothing. */
+    static Mapping merge(Mapping upper, Mapping lower) {
+        Map<String, ConfigNode.Entry> all = new LinkedHashMap<>(lower.entries());
+        upper.entries().forEach((name, entry) -> all.merge(name, entry, (below, above) -> merge(name, above, below)));
+        return new Mapping(lower.origin(), all);
+    }
+
+    /** The same for one key. */
+    static ConfigNode.Entry merge(String name, ConfigNode.Entry upper, ConfigNode.Entry lower) {
+        if (name.equals(SettingsSchema.FILTERS.name())
+                && lower.value() instanceof Sequence first
+                && upper.value() instanceof Sequence second) {
+            List<ConfigNode> all = new ArrayList<>(first.elements());
+            all.addAll(withoutRepeats(second, first));
+            return new ConfigNode.Entry(upper.keyOrigin(), new Sequence(second.origin(), all));
+        }
+        return upper.value() instanceof Scalar scalar && scalar.kind() == ConfigNode.Kind.NULL ? lower : upper;
+    }
+
+    /** The entries of the upper list without the filters that the lower one has under the same conditions, so that no header is added twice. */
+    private static List<ConfigNode> withoutRepeats(Sequence upper, Sequence lower) {
+        Set<String> present = new HashSet<>();
+        for (ConfigNode entry : lower.elements()) {
+            if (entry instanceof Mapping filters) {
+                filters.entries().keySet().forEach(kind -> present.add(text(filters, kind)));
+            }
+        }
+        return only(upper, (entry, kind) -> !present.contains(text(entry, kind)));
+    }
+
+    /** One filter of an entry with its conditions. */
+    private static String text(Mapping entry, String kind) {
+        Map<String, ConfigNode.Entry> parts = new TreeMap<>(entry.entries());
+        parts.keySet().removeIf(key -> !key.equals(kind) && !ConditionSchema.isCondition(key));
+        return JsonText.of(new Mapping(entry.origin(), parts));
+    }
+
+    /** The wanted filters of a list, each with its conditions. */
+    private static List<ConfigNode> only(Sequence list, BiPredicate<Mapping, String> wanted) {
+        List<ConfigNode> kept = new ArrayList<>();
+        for (ConfigNode entry : list.elements()) {
+            if (entry instanceof Mapping filters) {
+                Map<String, ConfigNode.Entry> others = new LinkedHashMap<>(filters.entries());
+                boolean changed = others.keySet()
+                        .removeIf(key -> !ConditionSchema.isCondition(key) && !wanted.test(filters, key));
+                if (!changed || !others.keySet().stream().allMatch(ConditionSchema::isCondition)) {
+                    kept.add(new Mapping(filters.origin(), others));
+                }
+            } else {
+                // The schema reports it.
+                kept.add(entry);
+            }
+        }
+        return kept;
+    }
+
+    /** An application that takes the place of another with the same name, and keeps only its protection. */
+    static Mapping replace(Mapping upper, Mapping lower) {
+        Map<String, ConfigNode.Entry> kept = new LinkedHashMap<>(lower.entries());
+        kept.keySet().retainAll(SettingsSchema.names(Setting.Trait.PROTECTIVE));
+        return merge(upper, new Mapping(upper.origin(), kept));
+    }
+
+    /** The settings with only some kinds of filters. */
+    static Mapping withFilters(Mapping settings, Predicate<String> kinds) {
+        Optional<Sequence> filters = settings.find(SettingsSchema.FILTERS, Sequence.class);
+        if (filters.isEmpty()) {
+            return settings;
+        }
+        ValueOrigin origin = filters.get().origin();
+        Map<String, ConfigNode.Entry> all = new LinkedHashMap<>(settings.entries());
+        Sequence kept = new Sequence(origin, only(filters.get(), (entry, kind) -> kinds.test(kind)));
+        all.put(SettingsSchema.FILTERS.name(), new ConfigNode.Entry(origin, kept));
+        return new Mapping(settings.origin(), all);
+    }
+
+    /** The settings without the filters of these names. */
+    static Mapping withoutFilters(Mapping settings, List<String> names) {
+        return names.isEmpty() ? settings : withFilters(settings, kind -> !names.contains(kind));
+    }
+}

@@ -1,0 +1,333 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.application.PlainHttp;
+import io.scrimplb.app.model.application.RolloutSettings;
+
+import io.scrimplb.app.core.config.Setting.Phase;
+import io.scrimplb.app.core.config.Setting.Trait;
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.proxy.filter.BodyLimitFilter;
+import io.scrimplb.proxy.filter.ErrorPagesFilter;
+import io.scrimplb.proxy.filter.LogFilter;
+import io.scrimplb.proxy.filter.TraceFilter;
+import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.CompressSpec;
+import io.scrimplb.proxy.spec.CookieSpec;
+import io.scrimplb.proxy.spec.EndpointTimeouts;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.HealthCheckSpec;
+import io.scrimplb.proxy.spec.HealthSpec;
+import io.scrimplb.proxy.spec.QueueSpec;
+import io.scrimplb.proxy.spec.RateLimitSpec;
+import io.scrimplb.proxy.spec.SiteSpec;
+import io.scrimplb.proxy.spec.StatusRange;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The keys that an application and {@code load-balancer-config} have in common. The load balancer's values are the defaults of
+ * all applications. To add a setting, add an entry to {@link #ALL}. One that is not a filter also needs a field in a spec, set in {@link #toSettings}.
+ */
+final class SettingsSchema {
+    /** Members with join tokens may set it, so it also bounds what their applications cost the load balancer. */
+    private static final Duration SHORTEST_INTERVAL = Duration.ofSeconds(1);
+
+    private static final Duration HOUR = Duration.ofHours(1);
+    private static final Pattern REQUEST_PATH = Pattern.compile("/[\\x21-\\x22\\x24-\\x7e]{0,1023}");
+    private static final Pattern STATUS = Pattern.compile("([1-5][0-9]{2})(?:-([1-5][0-9]{2}))?");
+
+    private static final ScalarType<StatusRange> STATUS_RANGE = new ScalarType<>("status code or range", text -> {
+        Matcher matcher = STATUS.matcher(text);
+        if (matcher.matches()) {
+            int first = Integer.parseInt(matcher.group(1));
+            int last = matcher.group(2) == null ? first : Integer.parseInt(matcher.group(2));
+            if (first <= last) {
+                return new StatusRange(first, last);
+            }
+        }
+        throw new BadValueException(
+                "must be a status code such as 200, or a range such as 200-399, not " + QuotedText.quote(text));
+    });
+
+    /** The load balancer writes it into a request, so it has only characters that a request line may have. */
+    private static final ScalarType<String> PATH_AND_QUERY = new ScalarType<>("path", text -> {
+        if (REQUEST_PATH.matcher(text).matches()) {
+            return text;
+        }
+        throw new BadValueException(
+                "must be a path such as /healthz without spaces and #, not " + QuotedText.quote(text));
+    });
+
+    static final Key<String> HEALTH_PATH = Key.of(
+            "path",
+            PATH_AND_QUERY,
+            "Path to request. Without one, a check only connects. Not for protocol tcp and tls.");
+    static final Key<String> HEALTH_HOST = Key.of(
+            "host",
+            NetworkTypes.HOST_HEADER,
+            "Host header of the request; may have a port. Default: the application's first domain.");
+    static final Key<List<StatusRange>> HEALTH_STATUS = Key.of(
+                    "expected-status",
+                    new ListType<>("status codes and ranges", STATUS_RANGE),
+                    "Status codes of a healthy application.")
+            .defaultsTo("200-399");
+    static final Key<Duration> HEALTH_INTERVAL = Key.of(
+                    "interval", ScalarTypes.duration(SHORTEST_INTERVAL, HOUR), "Time between two checks.")
+            .defaultsTo("5s");
+    static final Key<Duration> HEALTH_TIMEOUT = Key.of(
+                    "timeout",
+                    ScalarTypes.duration(Duration.ofMillis(100), Duration.ofMinutes(1)),
+                    "Time limit of one check.")
+            .defaultsTo("2s");
+    static final Key<Integer> HEALTH_UP = Key.of(
+                    "up",
+                    ScalarTypes.integer(1, 100),
+                    "Number of successful checks in a row that make an endpoint healthy.")
+            .defaultsTo("2");
+    static final Key<Integer> HEALTH_DOWN = Key.of(
+                    "down",
+                    ScalarTypes.integer(1, 100),
+                    "Number of failed checks in a row that make an endpoint unhealthy. One refused connection is enough.")
+            .defaultsTo("3");
+    static final Key<Values> HEALTH = Key.of(
+            "health",
+            ObjectType.optional(
+                    HEALTH_PATH, HEALTH_HOST, HEALTH_STATUS, HEALTH_INTERVAL, HEALTH_TIMEOUT, HEALTH_UP, HEALTH_DOWN),
+            "Regular checks of every endpoint. {} only connects, every 5 seconds. Not for protocol udp.");
+    static final Key<Integer> MAX_EJECTED = Key.of(
+                    "max-ejected",
+                    ScalarTypes.PERCENT,
+                    "Largest part of an application's endpoints that gets no requests for a while because requests"
+                            + " failed there. 0% turns this off.")
+            .defaultsTo("50%");
+    static final Key<Optional<Duration>> RETRY_TIMEOUT = Key.of(
+            "retry-timeout",
+            new ScalarType<Optional<Duration>>(
+                    "duration, 100ms to 1h, or off",
+                    text -> text.equalsIgnoreCase("off")
+                            ? Optional.empty()
+                            : Optional.of(ScalarTypes.duration(Duration.ofMillis(100), HOUR)
+                                    .parse(text))),
+            "Time without a response after which a request such as GET, PUT or DELETE goes to another endpoint."
+                    + " It may then run twice. Off unless it is set.");
+    static final Key<Boolean> ALWAYS_REUSE = Key.of(
+                    "always-reuse",
+                    ScalarTypes.BOOLEAN,
+                    "With false, a request that cannot be repeated, such as a POST, gets a new connection to an http application. It then does not fail if the application stops without a drain. False for containers.")
+            .defaultsTo("true");
+    static final Key<Boolean> REUSE_CONNECTIONS = Key.of(
+                    "reuse-connections",
+                    ScalarTypes.BOOLEAN,
+                    "With false, each HTTP/1.1 connection to the application serves one request. This is slower, but"
+                            + " protects clients from an application that sends more than its Content-Length, or"
+                            + " does not read the bodies of requests. NTLM logins then fail.")
+            .defaultsTo("true");
+    static final Key<Duration> SLOW_START = Key.of(
+                    "slow-start",
+                    ScalarTypes.duration(Duration.ZERO, HOUR),
+                    "Time in which a new endpoint comes to its full share of the requests, if there are at least two"
+                            + " others. 0s gives it the full share at once.")
+            .defaultsTo("30s");
+    static final Key<Integer> MAX_IN_FLIGHT = Key.of(
+            "max-in-flight",
+            ScalarTypes.integer(1, 1_000_000),
+            "Maximum number of requests that an endpoint gets from this load balancer at the same time.");
+    static final Key<Integer> QUEUE_SIZE = Key.of(
+                    "queue-size",
+                    ScalarTypes.integer(0, 10_000),
+                    "Maximum number of requests of an application that wait while it has no endpoint, or all are at"
+                            + " max-in-flight. Further ones get 503.")
+            .defaultsTo("100");
+    static final Key<Duration> QUEUE_TIMEOUT = Key.of(
+                    "queue-timeout",
+                    ScalarTypes.duration(Duration.ofMillis(100), Duration.ofMinutes(1)),
+                    "Time after which a waiting request gets 503.")
+            .defaultsTo("5s");
+
+    static final Key<Boolean> COMPRESS = Key.of(
+            FilterSchema.COMPRESS.name(),
+            ScalarTypes.BOOLEAN,
+            "Compresses responses with text, JSON and the like with zstd or gzip. Off unless it is set, except for an application with files.");
+
+    static final Key<Boolean> PLAIN_HTTP = Key.of(
+            "plain-http",
+            ScalarTypes.BOOLEAN,
+            "Serves the application also in clear text, on the port that redirects all others to https. Off unless it"
+                    + " is set.");
+
+    /** The only key that an application adds to, instead of replacing it. */
+    static final Key<List<Values>> FILTERS =
+            Key.of("filters", FilterSchema.FILTERS, "What happens to the requests of all applications, in this order.");
+
+    static final Key<List<Values>> OWN_FILTERS = Key.of(
+            FILTERS.name(),
+            FilterSchema.FILTERS,
+            "What happens to requests, in this order, after the filters of the load balancer.");
+
+    /** All settings, in the order of the reference page. */
+    static final List<Setting> ALL = List.of(
+            Setting.of(BalanceSchema.BALANCE, ApplicationSettings::balance),
+            Setting.of(
+                    BalanceSchema.STICKY,
+                    all -> all.balance() instanceof BalancePolicy.Sticky,
+                    Trait.NEEDS_CONNECTIONS),
+            Setting.of(
+                    CookieSchema.STICKY_COOKIE,
+                    all -> all.balance() instanceof BalancePolicy.Sticky sticky ? sticky.cookie() : CookieSpec.DEFAULT,
+                    Trait.NEEDS_CONNECTIONS),
+            Setting.of(RolloutSchema.ROLLOUT, ApplicationSettings::rollout).withOwnKey(RolloutSchema.OWN_ROLLOUT),
+            // Only the load balancer next to the endpoints can check them.
+            Setting.of(HEALTH, all -> all.health().check(), Trait.NOT_FOR_PARENTS, Trait.NEEDS_CONNECTIONS),
+            Setting.of(MAX_EJECTED, all -> all.health().maxEjectedPercent()),
+            Setting.of(RETRY_TIMEOUT, all -> all.health().retryTimeout(), Trait.NEEDS_CONNECTIONS),
+            Setting.of(TimeoutSchema.OWN_TIMEOUTS, all -> all.health().timeouts(), Trait.NO_DEFAULT)
+                    .withOwnKey(TimeoutSchema.OWN_TIMEOUTS),
+            Setting.of(
+                    ALWAYS_REUSE,
+                    all -> all.health().reuse() == HealthSpec.Reuse.ALWAYS,
+                    Trait.NOT_FOR_PARENTS,
+                    Trait.NEEDS_CONNECTIONS),
+            Setting.of(
+                    REUSE_CONNECTIONS,
+                    all -> all.health().reuse() != HealthSpec.Reuse.NEVER,
+                    Trait.NOT_FOR_PARENTS,
+                    Trait.NEEDS_CONNECTIONS),
+            Setting.of(SLOW_START, all -> all.health().slowStart()),
+            Setting.of(MAX_IN_FLIGHT, all -> all.queue().maxInFlight()),
+            Setting.of(QUEUE_SIZE, all -> all.queue().maxWaiting(), Trait.NEEDS_CONNECTIONS),
+            Setting.of(QUEUE_TIMEOUT, all -> all.queue().maxWait(), Trait.NEEDS_CONNECTIONS),
+            Setting.filter(
+                    FilterSchema.RATE_LIMIT,
+                    Phase.LIMIT,
+                    RateLimitSpec.class::isInstance,
+                    limit -> List.of(FilterSchema.rateLimit(limit)),
+                    Trait.PROTECTIVE),
+            Setting.filter(
+                    FilterSchema.BODY_BYTES,
+                    Phase.LIMIT,
+                    filter -> filter instanceof BodyLimitFilter,
+                    bytes -> List.of(new BodyLimitFilter(bytes)),
+                    Trait.PROTECTIVE),
+            Setting.filter(FilterSchema.LOG_REQUESTS, Phase.OBSERVE, filter -> filter instanceof LogFilter, List::of),
+            Setting.filter(
+                    FilterSchema.TRACE,
+                    Phase.OBSERVE,
+                    filter -> filter instanceof TraceFilter,
+                    wanted -> wanted ? List.of(new TraceFilter()) : List.of()),
+            Setting.filter(
+                    COMPRESS,
+                    Phase.OBSERVE,
+                    CompressSpec.ON::equals,
+                    wanted -> wanted ? List.of(CompressSpec.ON) : List.of(),
+                    Trait.NOT_FOR_PARENTS),
+            Setting.filter(
+                            ErrorPageSchema.ERROR_PAGES,
+                            Phase.OBSERVE,
+                            filter -> filter instanceof ErrorPagesFilter,
+                            ErrorPageSchema::filters)
+                    .withOwnKey(ErrorPageSchema.OWN_ERROR_PAGES),
+            Setting.filter(
+                    PLAIN_HTTP,
+                    Phase.OBSERVE,
+                    PlainHttp.WANTED::equals,
+                    wanted -> wanted ? List.of(PlainHttp.WANTED) : List.of()),
+            // These filters must be applied only once on the way through a tree.
+            Setting.filter(
+                            FILTERS,
+                            Phase.PROCESS,
+                            SettingsSchema::hasNoOwnKey,
+                            entries -> entries.stream()
+                                    .flatMap(entry -> FilterSchema.filters(entry).stream())
+                                    .toList(),
+                            Trait.PROTECTIVE,
+                            Trait.NOT_FOR_PARENTS)
+                    .withOwnKey(OWN_FILTERS));
+
+    /** As keys of {@code load-balancer-config}. */
+    static final List<Key<?>> DEFAULTS = ALL.stream()
+            .filter(setting -> !setting.traits().contains(Trait.NO_DEFAULT))
+            .<Key<?>>map(Setting::key)
+            .toList();
+
+    /** As keys of an application's settings that are merged with the defaults. */
+    static final List<Key<?>> MERGED = ALL.stream().<Key<?>>map(Setting::key).toList();
+
+    /** As keys of an application. */
+    static final List<Key<?>> OWN = ALL.stream().<Key<?>>map(Setting::ownKey).toList();
+
+    private SettingsSchema() {}
+
+    /** The names of the keys with a trait. */
+    static List<String> names(Trait trait) {
+        return ALL.stream()
+                .filter(setting -> setting.traits().contains(trait))
+                .map(setting -> setting.key().name())
+                .toList();
+    }
+
+    private static boolean hasNoOwnKey(FilterSpec filter) {
+        return ALL.stream()
+                .filter(setting -> !setting.key().name().equals(FILTERS.name()))
+                .flatMap(setting -> setting.filters().stream())
+                .noneMatch(filters -> filters.recognizes().test(filter));
+    }
+
+    /** @param values read with {@link #MERGED}, without problems */
+    static ApplicationSettings toSettings(Values values) {
+        List<FilterSpec> filters = ALL.stream()
+                .flatMap(setting -> setting.filters().stream())
+                .sorted(Comparator.comparing(Setting.Filters::phase))
+                .flatMap(entry -> entry.reader().apply(values).stream())
+                .toList();
+        return new ApplicationSettings(
+                BalanceSchema.policy(values),
+                new HealthSpec(
+                        values.find(HEALTH).map(SettingsSchema::check),
+                        values.need(MAX_EJECTED),
+                        values.need(SLOW_START),
+                        values.find(RETRY_TIMEOUT).flatMap(timeout -> timeout),
+                        SiteSpec.UNKNOWN,
+                        values.find(TimeoutSchema.OWN_TIMEOUTS)
+                                .map(TimeoutSchema::toSpec)
+                                .orElse(EndpointTimeouts.NONE),
+                        reuse(values)),
+                new QueueSpec(
+                        values.find(MAX_IN_FLIGHT).orElse(QueueSpec.DEFAULT.maxInFlight()),
+                        values.need(QUEUE_SIZE),
+                        values.need(QUEUE_TIMEOUT)),
+                filters,
+                values.find(RolloutSchema.ROLLOUT)
+                        .map(RolloutSchema::toSettings)
+                        .orElse(RolloutSettings.DEFAULT));
+    }
+
+    private static HealthSpec.Reuse reuse(Values values) {
+        if (!values.need(REUSE_CONNECTIONS)) {
+            return HealthSpec.Reuse.NEVER;
+        }
+        return values.need(ALWAYS_REUSE) ? HealthSpec.Reuse.ALWAYS : HealthSpec.Reuse.IF_REPEATABLE;
+    }
+
+    private static HealthCheckSpec check(Values health) {
+        return new HealthCheckSpec(
+                health.find(HEALTH_PATH),
+                health.find(HEALTH_HOST),
+                health.need(HEALTH_STATUS),
+                health.need(HEALTH_INTERVAL),
+                health.need(HEALTH_TIMEOUT),
+                health.need(HEALTH_UP),
+                health.need(HEALTH_DOWN));
+    }
+}

@@ -1,0 +1,255 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.application.EndpointOverride;
+
+import io.scrimplb.app.core.config.SharedConfig.ApplicationOverride;
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.ConfigNode;
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.schema.ConfigNode.Scalar;
+import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.schema.DocumentParser;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.SchemaReader;
+import io.scrimplb.app.model.schema.Suggestion;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.AddressRange;
+import io.scrimplb.membership.wire.ApplicationRules;
+import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.proxy.spec.MaintenanceSpec;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Reads the documents of the shared configuration with the schema of the configuration file. Before a change counts, it must have no
+ * problems. A newer load balancer may have written what this one does not know, so a configuration in force can have some: then the rest of
+ * it applies. Not thread-safe.
+ */
+public final class SharedConfigReader {
+    // The only documents of the kind defaults.
+    private static final String ALL_APPLICATIONS = DocumentSchema.APPLICATIONS;
+    private static final String ACME = "acme";
+
+    private final SortedMap<String, List<ConfigProblem>> problems;
+    private final Map<String, AdminState> members;
+    private final List<StaticBackendConfig> staticBackends;
+    private Map<String, ApplicationOverride> applications;
+    private SettingsDocument defaults;
+    private Optional<String> acmeEmail;
+
+    /**
+     * The content of all documents.
+     *
+     * @param byDocument what is wrong, and is left out of the configuration
+     */
+    public record Result(SharedConfig config, SortedMap<String, List<ConfigProblem>> byDocument) {
+
+        /** Of no documents. */
+        public static final Result EMPTY = new Result(SharedConfig.EMPTY, Collections.emptySortedMap());
+
+        public List<ConfigProblem> problems() {
+            return byDocument.values().stream().flatMap(List::stream).toList();
+        }
+    }
+
+    /** @param earlier what the documents were before those that this reader gets */
+    public SharedConfigReader(Result earlier) {
+        SharedConfig config = earlier.config();
+        problems = new TreeMap<>(earlier.byDocument());
+        members = new HashMap<>(config.members());
+        staticBackends = new ArrayList<>(config.staticBackends());
+        applications = config.applications();
+        defaults = config.defaults();
+        acmeEmail = config.acmeEmail();
+    }
+
+    /** @param documents JSON objects by kind and name */
+    public static Result read(Map<String, ? extends Map<String, String>> documents) {
+        SharedConfigReader reader = new SharedConfigReader(Result.EMPTY);
+        documents.forEach((kind, byName) -> byName.forEach((name, text) -> reader.put(kind, name, Optional.of(text))));
+        return reader.result();
+    }
+
+    /**
+     * Adds, replaces or removes a document.
+     *
+     * @param text a JSON object; empty to remove it
+     */
+    public void put(String kind, String name, Optional<String> text) {
+        problems.remove(kind + "/" + name);
+        switch (kind) {
+            case DocumentSchema.APPLICATIONS -> {
+                // There may be thousands, so they are copied only for a change.
+                applications = applications instanceof HashMap ? applications : new HashMap<>(applications);
+                applications.remove(name);
+            }
+            case DocumentSchema.MEMBERS -> members.remove(name);
+            case DocumentSchema.STATIC_BACKENDS -> {
+                int at = StaticBackendConfig.find(staticBackends, name);
+                if (at >= 0) {
+                    staticBackends.remove(at);
+                }
+            }
+            case DocumentSchema.DEFAULTS -> {
+                defaults = name.equals(ALL_APPLICATIONS) ? SettingsDocument.NONE : defaults;
+                acmeEmail = name.equals(ACME) ? Optional.empty() : acmeEmail;
+            }
+            default -> {
+                // Nothing but its problem is known of such a document.
+            }
+        }
+        text.ifPresent(content -> document(kind, name, content));
+    }
+
+    public Result result() {
+        return new Result(
+                new SharedConfig(defaults, applications, members, staticBackends, acmeEmail),
+                Collections.unmodifiableSortedMap(new TreeMap<>(problems)));
+    }
+
+    private void document(String kind, String name, String text) {
+        ValueOrigin origin = new ValueOrigin.Document(kind + "/" + name);
+        ProblemList found = new ProblemList();
+        boolean acme = kind.equals(DocumentSchema.DEFAULTS) && name.equals(ACME);
+        ObjectType type = acme ? AcmeSchema.ACCOUNT : DocumentSchema.KINDS.get(kind);
+        if (type == null) {
+            String hint = Suggestion.hint(kind, DocumentSchema.KINDS.keySet());
+            found.add(
+                    origin,
+                    "",
+                    "unknown kind of document"
+                            + (hint.isEmpty()
+                                    ? "; use one of " + String.join(", ", DocumentSchema.KINDS.keySet())
+                                    : hint));
+        } else if (kind.equals(DocumentSchema.DEFAULTS) && !name.equals(ALL_APPLICATIONS) && !acme) {
+            found.add(
+                    origin, "", "unknown document; use " + kind + "/" + ALL_APPLICATIONS + " or " + kind + "/" + ACME);
+        } else {
+            new DocumentParser(kind + "/" + name, found)
+                    .parse(text, false)
+                    .map(node -> node.from(origin))
+                    .ifPresent(node -> read(kind, type, name, node, found));
+        }
+        if (!found.isEmpty()) {
+            problems.put(kind + "/" + name, found.list());
+        }
+    }
+
+    private void read(String kind, ObjectType type, String name, ConfigNode node, ProblemList found) {
+        ConfigNode whole = kind.equals(DocumentSchema.STATIC_BACKENDS) ? named(name, node, found) : node;
+        Optional<Values> read = new SchemaReader(found, DocumentSchema::typeOf).read(type, whole, "");
+        if (read.isEmpty()) {
+            return;
+        }
+        Values values = read.get();
+        ConfigChecks checks = new ConfigChecks(found);
+        switch (kind) {
+            case DocumentSchema.APPLICATIONS -> {
+                checkName(name, values, found);
+                checks.checkSettings(values, SettingsSchema.OWN_FILTERS);
+                applications.put(name, application(values, !found.isEmpty()));
+            }
+            case DocumentSchema.MEMBERS -> members.put(name, state(values));
+            case DocumentSchema.DEFAULTS -> {
+                if (name.equals(ACME)) {
+                    new TlsChecks(found).checkAccount(values);
+                    acmeEmail = values.find(AcmeSchema.EMAIL).filter(valid -> found.isEmpty());
+                } else {
+                    checks.checkSettings(values, SettingsSchema.FILTERS);
+                    defaults = settings(values, SettingsSchema.DEFAULTS, !found.isEmpty());
+                }
+            }
+            default -> {
+                checks.checkStaticBackends(List.of(values));
+                if (found.isEmpty()) {
+                    StaticBackendConfig backend = LoadBalancerSchema.staticBackend(values);
+                    staticBackends.add(-StaticBackendConfig.find(staticBackends, backend.name()) - 1, backend);
+                }
+            }
+        }
+    }
+
+    /** No application can have another name, so the document would never apply. */
+    private static void checkName(String name, Values values, ProblemList found) {
+        if (ApplicationRules.isQualifiedName(name)) {
+            if (values.find(DocumentSchema.OWNER).isPresent()) {
+                found.add(values.origin(), DocumentSchema.OWNER.name(), "is a part of this name already; remove it");
+            }
+            return;
+        }
+        try {
+            ScalarTypes.NAME.parse(name);
+        } catch (BadValueException bad) {
+            found.add(values.origin(), "", "no application can have this name: " + bad.reason());
+        }
+    }
+
+    /** The name of a static backend is that of its document, and need not be repeated. */
+    private static ConfigNode named(String name, ConfigNode node, ProblemList found) {
+        if (!(node instanceof Mapping mapping)) {
+            return node;
+        }
+        Key<String> key = ApplicationSchema.NAME;
+        mapping.find(key, Scalar.class)
+                .filter(written -> !written.text().equals(name))
+                .ifPresent(written -> found.add(
+                        written.origin(),
+                        key.name(),
+                        "is " + QuotedText.quote(written.text()) + ", but the document is called " + name
+                                + "; remove it"));
+        Map<String, ConfigNode.Entry> entries = new LinkedHashMap<>(mapping.entries());
+        entries.put(key.name(), new ConfigNode.Entry(node.origin(), Scalar.of(node.origin(), name)));
+        return new Mapping(node.origin(), entries);
+    }
+
+    private static ApplicationOverride application(Values values, boolean faulty) {
+        Map<String, EndpointOverride> endpoints = new HashMap<>();
+        values.find(DocumentSchema.ENDPOINTS)
+                .ifPresent(written -> written.forEach((address, endpoint) -> endpoints.put(
+                        address, new EndpointOverride(state(endpoint), endpoint.find(DocumentSchema.WEIGHT)))));
+        return new ApplicationOverride(
+                settings(values, SettingsSchema.OWN, faulty),
+                values.find(DocumentSchema.MAINTENANCE)
+                        .map(maintenance -> new MaintenanceSpec(
+                                maintenance.find(DocumentSchema.MESSAGE).orElse(""),
+                                maintenance.find(DocumentSchema.UNTIL),
+                                maintenance.find(DocumentSchema.ALLOW).orElse(List.of()).stream()
+                                        .map(AddressRange::toString)
+                                        .toList())),
+                endpoints,
+                values.find(DocumentSchema.OWNER));
+    }
+
+    private static AdminState state(Values values) {
+        return values.find(DocumentSchema.STATE).orElse(AdminState.ENABLED);
+    }
+
+    /** @param faulty whether some value may be invalid */
+    private static SettingsDocument settings(Values values, List<Key<?>> keys, boolean faulty) {
+        Mapping written = values.written(keys);
+        List<String> removed = values.find(FilterSchema.REMOVE_FILTERS).orElse(List.of());
+        if (!faulty) {
+            return new SettingsDocument(written, removed, true);
+        }
+        Map<String, ConfigNode.Entry> valid = new LinkedHashMap<>(written.entries());
+        valid.entrySet()
+                .removeIf(entry -> ApplicationDefaults.fault(entry.getKey(), entry.getValue())
+                        .isPresent());
+        boolean complete = SettingsSchema.names(Setting.Trait.PROTECTIVE).stream()
+                .filter(written.entries()::containsKey)
+                .allMatch(valid::containsKey);
+        return new SettingsDocument(new Mapping(written.origin(), valid), removed, complete);
+    }
+}

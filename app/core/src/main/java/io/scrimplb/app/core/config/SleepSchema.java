@@ -1,0 +1,85 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.application.SleepConfig;
+
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.ApplicationProtocol;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** The keys with which an application sleeps. They are never announced, and the admin API and the store do not know them. */
+final class SleepSchema {
+    private static final String SERVICE = ".service";
+
+    /** As systemd.unit(5) allows, but never an option of systemctl or a pattern. */
+    private static final Pattern UNIT_NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_:.@\\\\-]{0,240}");
+
+    /** Units of other types, such as {@code poweroff.target}, are no applications. */
+    private static final Pattern OTHER_TYPE =
+            Pattern.compile(".*\\.(target|socket|mount|automount|swap|path|timer|slice|scope|device)");
+
+    private static final ScalarType<String> SERVICE_NAME = new ScalarType<>("name of a service", text -> {
+        if (!UNIT_NAME.matcher(text).matches() || OTHER_TYPE.matcher(text).matches()) {
+            throw new BadValueException(
+                    "must be the name of a systemd service, such as blog.service, not " + QuotedText.quote(text));
+        }
+        return text.endsWith(SERVICE) ? text : text + SERVICE;
+    });
+
+    static final Key<Duration> SLEEP_AFTER = Key.of(
+            "sleep-after",
+            ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofDays(30)),
+            "Stops the container or unit after this time without requests and connections. The next request starts it and waits. Off by default. See [Sleep](../how-to/scale-to-zero.md).");
+    static final Key<String> UNIT =
+            Key.of("unit", SERVICE_NAME, "The systemd service that sleep-after stops and starts.");
+    static final Key<List<String>> ALLOWED_UNITS = Key.of(
+            "allowed-units",
+            new ListType<>("names of services", SERVICE_NAME),
+            "The systemd services that the files of application-config-dir may name in unit. Default: none.");
+
+    private SleepSchema() {}
+
+    static Optional<SleepConfig> toConfig(Values application) {
+        return application.find(SLEEP_AFTER).map(after -> new SleepConfig(after, application.find(UNIT)));
+    }
+
+    /** A container needs no unit, and cannot have one. */
+    static void check(Values application, ProblemList problems) {
+        if (application.has(SLEEP_AFTER)
+                && application.is(ApplicationSchema.PROTOCOL, ApplicationProtocol::usesTcp)
+                && !application.has(UNIT)
+                && !(application.origin() instanceof ValueOrigin.Container)) {
+            problems.add(
+                    application,
+                    SLEEP_AFTER,
+                    "needs unit, the systemd service to stop and start, such as unit: blog.service");
+        } else if (application.has(UNIT) && !application.has(SLEEP_AFTER)) {
+            problems.add(
+                    application,
+                    UNIT,
+                    "has no effect without sleep-after; add that, such as sleep-after: 15m, or remove unit");
+        }
+    }
+
+    /** Checks an application of {@code application-config-dir}, whose author may not stop all that this process can. */
+    static void checkAllowed(Values application, List<String> allowed, ProblemList problems) {
+        application
+                .find(UNIT)
+                .filter(unit -> !allowed.contains(unit))
+                .ifPresent(unit -> problems.add(
+                        application,
+                        UNIT,
+                        QuotedText.quote(unit)
+                                + " is not in backend-config.allowed-units; add it there and restart Scrimp LB"));
+    }
+}

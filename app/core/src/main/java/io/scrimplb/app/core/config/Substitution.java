@@ -1,0 +1,138 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.ConfigNode;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.schema.Values;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Replaces <code>${NAME}</code> in the values of a document with environment variables. <code>$${NAME}</code> is the
+ * text
+ * <code>${NAME}</code> itself. A variable that is not set is an error, because an empty secret would be dangerous. Not
+ * thread-safe.
+ */
+public final class Substitution {
+    private static final Pattern REFERENCE = Pattern.compile("\\$?\\$\\{([^}]*)}");
+    private static final Pattern VARIABLE = Pattern.compile("[A-Za-z_][A-Za-z0-9_]*");
+
+    private final Optional<Map<String, String>> environment;
+    private final Predicate<String> secretPaths;
+    private final ProblemList problems;
+    private final Set<String> referenced = new HashSet<>();
+    private final Set<ValueOrigin> replaced = new HashSet<>();
+    private int failures;
+
+    /** @param secretPaths tells by its full name whether a key is a secret, so that no message shows its value */
+    public Substitution(Map<String, String> environment, Predicate<String> secretPaths, ProblemList problems) {
+        this(Optional.of(environment), secretPaths, problems);
+    }
+
+    private Substitution(
+            Optional<Map<String, String>> environment, Predicate<String> secretPaths, ProblemList problems) {
+        this.environment = environment;
+        this.secretPaths = secretPaths;
+        this.problems = problems;
+    }
+
+    /** For a file whose authors may not be allowed to read the environment. Every variable is an error. */
+    public static Substitution withoutEnvironment(ProblemList problems) {
+        return new Substitution(Optional.empty(), path -> false, problems);
+    }
+
+    /** The variables that were referenced so far. */
+    public Set<String> referenced() {
+        return referenced;
+    }
+
+    /** The places of values that contain a variable. */
+    public Set<ValueOrigin> replaced() {
+        return replaced;
+    }
+
+    public ConfigNode apply(ConfigNode node) {
+        return apply(node, "");
+    }
+
+    private ConfigNode apply(ConfigNode node, String path) {
+        if (node instanceof ConfigNode.Mapping mapping) {
+            Map<String, ConfigNode.Entry> entries = new LinkedHashMap<>();
+            mapping.entries()
+                    .forEach((key, entry) -> entries.put(
+                            key,
+                            new ConfigNode.Entry(
+                                    entry.keyOrigin(), apply(entry.value(), Values.join(path, QuotedText.line(key))))));
+            return new ConfigNode.Mapping(mapping.origin(), entries);
+        }
+        if (node instanceof ConfigNode.Sequence sequence) {
+            List<ConfigNode> elements = new ArrayList<>();
+            for (ConfigNode element : sequence.elements()) {
+                elements.add(apply(element, path + "[" + elements.size() + "]"));
+            }
+            return new ConfigNode.Sequence(sequence.origin(), elements);
+        }
+        ConfigNode.Scalar scalar = (ConfigNode.Scalar) node;
+        if (scalar.kind() != ConfigNode.Kind.TEXT || !scalar.text().contains("${")) {
+            return scalar;
+        }
+        int before = failures;
+        String text = replace(scalar, path);
+        return new ConfigNode.Scalar(
+                scalar.origin(), failures == before ? ConfigNode.Kind.TEXT : ConfigNode.Kind.REPORTED, text);
+    }
+
+    private String replace(ConfigNode.Scalar scalar, String path) {
+        Matcher matcher = REFERENCE.matcher(scalar.text());
+        StringBuilder result = new StringBuilder();
+        while (matcher.find()) {
+            String replacement = matcher.group();
+            if (replacement.startsWith("$$")) {
+                replacement = replacement.substring(1);
+            } else {
+                replacement = value(matcher.group(1), scalar.origin(), path);
+            }
+            matcher.appendReplacement(result, Matcher.quoteReplacement(replacement));
+        }
+        return matcher.appendTail(result).toString();
+    }
+
+    private String value(String name, ValueOrigin origin, String path) {
+        if (environment.isEmpty()) {
+            failures++;
+            problems.add(
+                    origin,
+                    path,
+                    QuotedText.quote("${" + name + "}")
+                            + " is not allowed, because this file must not read the environment;"
+                            + " write the value itself, or $${ for the text ${");
+            return "";
+        }
+        referenced.add(name);
+        if (!VARIABLE.matcher(name).matches()) {
+            failures++;
+            String shown = secretPaths.test(path) ? "the text between ${ and }" : QuotedText.quote("${" + name + "}");
+            problems.add(
+                    origin, path, shown + " is not the name of an environment variable; write $${ for the text ${");
+            return "";
+        }
+        String value = environment.get().get(name);
+        if (value == null) {
+            failures++;
+            problems.add(origin, path, "the environment variable " + QuotedText.line(name) + " is not set");
+            return "";
+        }
+        replaced.add(origin);
+        return value;
+    }
+}

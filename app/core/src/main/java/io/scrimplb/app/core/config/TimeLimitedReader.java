@@ -1,0 +1,72 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.core.process.Worker;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Reads files, or looks up names, with a time limit. Opening a pipe blocks until somebody writes to it, and Java cannot open a file without
+ * blocking. Checking first does not help, because a pipe may replace the file after the check. So each file is read on
+ * its own thread, which is abandoned if it takes too long.
+ */
+public final class TimeLimitedReader {
+    /** Used for all files. Even on a network file system, a small file takes only milliseconds. */
+    public static final TimeLimitedReader FILES = new TimeLimitedReader(Duration.ofSeconds(5), 16);
+
+    private final Duration limit;
+    private final Semaphore threads;
+
+    /**
+     * @param limit time limit for one file
+     * @param threads limit for files read at the same time, including the ones that are stuck
+     */
+    public TimeLimitedReader(Duration limit, int threads) {
+        this.limit = limit;
+        this.threads = new Semaphore(threads);
+    }
+
+    /** @throws IOException if the task throws it, or if it takes too long */
+    public <T> T read(Callable<T> reading) throws IOException {
+        if (!threads.tryAcquire()) {
+            throw new IOException("too many other files block, such as pipes or files on an unreachable network; remove"
+                    + " them and restart");
+        }
+        Future<T> task;
+        try {
+            task = Worker.callOnce("blocking-read", () -> {
+                try {
+                    return reading.call();
+                } finally {
+                    threads.release();
+                }
+            });
+        } catch (OutOfMemoryError noThread) {
+            threads.release();
+            throw noThread;
+        }
+        try {
+            return task.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException stuck) {
+            throw new IOException(
+                    "not read within " + limit.toSeconds() + " s; is it a pipe, or on an unreachable network?");
+        } catch (InterruptedException closing) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted");
+        } catch (ExecutionException failed) {
+            if (failed.getCause() instanceof IOException cause) {
+                throw cause;
+            }
+            if (failed.getCause() instanceof RuntimeException cause) {
+                throw cause;
+            }
+            throw new IllegalStateException(failed.getCause());
+        }
+    }
+}

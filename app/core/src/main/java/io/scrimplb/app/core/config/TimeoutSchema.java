@@ -1,0 +1,57 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.proxy.spec.EndpointTimeouts;
+import java.time.Duration;
+
+/** The timeouts towards endpoints. The load balancer has them among its {@code timeouts}, and an application can replace them. */
+final class TimeoutSchema {
+
+    static final ScalarType<Duration> TIMEOUT = ScalarTypes.duration(Duration.ofMillis(100), Duration.ofDays(1));
+    private static final ScalarType<Duration> LONG_TIMEOUT =
+            ScalarTypes.duration(Duration.ofMillis(100), Duration.ofDays(30));
+
+    static final Key<Duration> CONNECT = Key.of(
+                    "connect",
+                    TIMEOUT,
+                    "Time to connect to an endpoint. If it takes longer, the next endpoint is tried.")
+            .defaultsTo("3s");
+    static final Key<Duration> FIRST_BYTE = Key.of(
+                    "first-byte",
+                    TIMEOUT,
+                    "Time from the end of a request to the first byte of the response. If it takes longer, the"
+                            + " client gets 504.")
+            .defaultsTo("60s");
+    static final Key<Duration> TUNNEL_IDLE = Key.of(
+                    "tunnel-idle",
+                    LONG_TIMEOUT,
+                    "Time that a WebSocket or TCP connection may be idle in both directions, or that an application may"
+                            + " pause within a response. In an application with protocol udp, the idle time of a [flow](../how-to/udp.md#flows).")
+            .defaultsTo("1h");
+    static final Key<Duration> TENANT_MAXIMUM = Key.of(
+                    "tenant-maximum",
+                    LONG_TIMEOUT,
+                    "Longest timeout that a tenant can set for its application. A longer one of the load balancer is"
+                            + " always allowed.")
+            .defaultsTo("10m");
+
+    private static final Key<Duration> OWN_CONNECT = CONNECT.inherited();
+    static final Key<Duration> OWN_FIRST_BYTE = FIRST_BYTE.inherited();
+    private static final Key<Duration> OWN_TUNNEL_IDLE = TUNNEL_IDLE.inherited();
+
+    static final Key<Values> OWN_TIMEOUTS = Key.of(
+            "timeouts",
+            ObjectType.optional(OWN_CONNECT, OWN_FIRST_BYTE, OWN_TUNNEL_IDLE),
+            "How long the load balancer waits for the application.");
+
+    private TimeoutSchema() {}
+
+    /** @param own the value of {@link #OWN_TIMEOUTS} */
+    static EndpointTimeouts toSpec(Values own) {
+        return new EndpointTimeouts(own.find(OWN_CONNECT), own.find(OWN_FIRST_BYTE), own.find(OWN_TUNNEL_IDLE));
+    }
+}

@@ -1,0 +1,132 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.membership.AddressRange;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.PortRange;
+import io.scrimplb.membership.Role;
+import io.scrimplb.seed.Seed;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Parses the flags of {@code scrimp token create}, which limit what a token allows. All methods throw an
+ * {@link IllegalArgumentException} with one line if the text is invalid.
+ */
+public final class TokenFlags {
+    /** Allows all domains. */
+    public static final List<String> ANY_DOMAIN = List.of();
+    /** Allows all ports. The range is explicit so that the member differs from one that has the secret. */
+    public static final List<PortRange> ANY_PORT = List.of(PortRange.ALL);
+
+    private static final ScalarType<Duration> TTL =
+            ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofDays(10 * 365));
+
+    private TokenFlags() {}
+
+    /** Parses domains separated by commas; {@code *} allows all. */
+    public static List<String> domains(String text) {
+        Set<String> domains = new LinkedHashSet<>();
+        for (String domain : elements(text)) {
+            if (domain.equals(Claims.ANY_DOMAIN)) {
+                return ANY_DOMAIN;
+            }
+            domains.add(parse(NetworkTypes.DOMAIN, domain));
+        }
+        return List.copyOf(domains);
+    }
+
+    /** Parses ports and ranges separated by commas. */
+    public static List<PortRange> ports(String text) {
+        Set<PortRange> ports = new LinkedHashSet<>();
+        for (String port : elements(text)) {
+            ports.add(parse(NetworkTypes.PORT_RANGE, port));
+        }
+        return List.copyOf(ports);
+    }
+
+    /** Parses IP addresses and networks separated by commas. */
+    public static List<AddressRange> addresses(String text) {
+        Set<AddressRange> addresses = new LinkedHashSet<>();
+        for (String address : elements(text, "; omit the flag to allow only the address of the backend")) {
+            addresses.add(AddressRange.parse(address)
+                    .orElseThrow(() -> new IllegalArgumentException(
+                            "must be an address or a network such as 10.0.0.7 or 10.0.0.0/24, not "
+                                    + QuotedText.quote(address))));
+        }
+        return List.copyOf(addresses);
+    }
+
+    /** The limits of a token, from the texts of those flags that are given. */
+    public static Claims claims(Optional<String> domains, Optional<String> ports, Optional<String> addresses) {
+        return new Claims(
+                domains.map(TokenFlags::domains).orElse(ANY_DOMAIN),
+                ports.map(TokenFlags::ports).orElse(ANY_PORT),
+                addresses.map(TokenFlags::addresses).orElse(List.of()));
+    }
+
+    /** Checks the name of an invitation or a join token, which may be empty. */
+    public static void checkName(String name) {
+        if (!name.matches("|[A-Za-z0-9][A-Za-z0-9._-]{0,63}")) {
+            throw new IllegalArgumentException("the name must have 1 to 64 letters, digits and . _ -");
+        }
+    }
+
+    /** Parses the role of an invitation. */
+    public static Role memberRole(String text) {
+        return switch (text.toLowerCase(Locale.ROOT)) {
+            case "backend" -> Role.BACKEND;
+            case "lb", "load-balancer" -> Role.LOAD_BALANCER;
+            default ->
+                throw new IllegalArgumentException("unknown role " + QuotedText.quote(text) + "; use backend or lb");
+        };
+    }
+
+    /** Parses addresses of load balancers, {@code host} or {@code host:port}, separated by commas. */
+    public static List<Seed> hosts(String text) {
+        return elements(text, "; omit the flag for the addresses that the load balancers advertise").stream()
+                .map(host -> Seed.parse(parse(NetworkTypes.HOST_OPTIONAL_PORT, host), Seed.DEFAULT_PORT))
+                .toList();
+    }
+
+    /** Parses the time for which the token is valid, from 1 s to 10 years. */
+    public static Duration ttl(String text) {
+        return parse(TTL, text);
+    }
+
+    /** Refuses an empty text: it may come from a shell variable that is not set, and must not allow everything. */
+    private static List<String> elements(String text) {
+        return elements(text, "; omit the flag to allow all");
+    }
+
+    private static List<String> elements(String text, String ifEmpty) {
+        List<String> elements = new ArrayList<>();
+        for (String element : text.split(",", -1)) {
+            if (element.isBlank()) {
+                throw new IllegalArgumentException(
+                        text.isBlank()
+                                ? "is empty" + ifEmpty
+                                : QuotedText.quote(text) + " has an empty element; remove a comma");
+            }
+            elements.add(element.strip());
+        }
+        return elements;
+    }
+
+    private static <T> T parse(ScalarType<T> type, String text) {
+        try {
+            return type.parse(text);
+        } catch (BadValueException bad) {
+            throw new IllegalArgumentException(bad.reason(), bad);
+        }
+    }
+}

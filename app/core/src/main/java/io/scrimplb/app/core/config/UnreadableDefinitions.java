@@ -1,0 +1,309 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.Suggestion;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.wire.WireLimits;
+import io.scrimplb.proxy.spec.PathPrefix;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Finds the names, domains and paths in definitions that are not valid, so that their routes can be closed. It needs no correct syntax:
+ * it ignores quotes, tolerates missing brackets and colons, and accepts misspelt keys. It skips what it cannot recognise, so a text
+ * without a recognisable domain or path closes nothing. If it finds a path, and a domain may be in what it has skipped, the result has
+ * the {@link Application#UNKNOWN_DOMAIN}.
+ */
+public final class UnreadableDefinitions {
+    private static final Pattern TOKEN =
+            Pattern.compile("(?<comment>(?<!\\S)(?:(?:#|//)[^\\n]*+|/\\*[ *](?s:.*?)(?:\\*/|\\z)))"
+                    + "|(?<key>[A-Za-z][\\w-]*+)[\"']?[ \\t]*+[:=](?!//)"
+                    + "|[\\n,\\[\\]{}]|[^\\s\"',\\[\\]{}]++");
+
+    private static final int MAX_DEPTH = 50;
+    private static final String NAME = "name";
+    private static final String DOMAINS = "domains";
+    private static final String PATHS = "paths";
+    private static final String LISTEN_PORT = "listen-port";
+
+    private static final Map<String, String> SYNONYMS = Map.of(
+            "domain",
+            DOMAINS,
+            "host",
+            DOMAINS,
+            "hosts",
+            DOMAINS,
+            "hostname",
+            DOMAINS,
+            "server_name",
+            DOMAINS,
+            "path",
+            PATHS,
+            "prefix",
+            PATHS);
+
+    /** What a misspelt key of an application may stand for. */
+    private static final List<String> KEYS = Stream.of(
+                    ApplicationSchema.APPLICATION.keys().stream().map(Key::name),
+                    SYNONYMS.keySet().stream().sorted(),
+                    Stream.of("port"))
+            .flatMap(names -> names)
+            .toList();
+
+    /** The domains and paths below these keys belong to a filter. */
+    private static final Set<String> CONDITIONS = Set.of("when", "unless");
+
+    /**
+     * A key or an opening bracket whose value has not ended.
+     *
+     * @param meaning the key of the application that gets the values here; empty for none
+     */
+    private record Level(String token, int column, String meaning) {
+        boolean isKey() {
+            return !token.equals("{") && !token.equals("[");
+        }
+    }
+
+    private final String defaultName;
+    private final Deque<Level> levels = new ArrayDeque<>();
+    private final List<ApplicationConfig> found = new ArrayList<>();
+
+    // Of the application that is being read.
+    private final Set<String> domains = new LinkedHashSet<>();
+    private final Set<String> paths = new LinkedHashSet<>();
+    private boolean mayHaveDomain;
+    private boolean skippedDomain;
+    private Optional<String> name = Optional.empty();
+    private Optional<Integer> listenPort = Optional.empty();
+    private Optional<ApplicationProtocol> protocol = Optional.empty();
+
+    private UnreadableDefinitions(String defaultName) {
+        String clean = defaultName.replaceAll("[^A-Za-z0-9._-]", "_");
+        this.defaultName = parse(ScalarTypes.NAME, clean).orElse("unreadable");
+    }
+
+    /**
+     * Reads a document with one application or a list of them.
+     *
+     * @param yaml whether the indentation matters
+     * @param defaultName for applications without a valid name
+     * @return {@linkplain ApplicationConfig#closed closed} applications, each with at least one domain or path
+     */
+    public static List<ApplicationConfig> in(String text, boolean yaml, String defaultName) {
+        UnreadableDefinitions reader = new UnreadableDefinitions(defaultName);
+        reader.read(text, yaml);
+        reader.endApplication();
+        return reader.found;
+    }
+
+    /**
+     * Reads the labels of a container.
+     *
+     * @param labels without {@code scrimp.}
+     * @return a {@linkplain ApplicationConfig#closed closed} application, which has the root of any host if no route can be made out
+     */
+    public static ApplicationConfig inLabels(Map<String, String> labels, String name) {
+        UnreadableDefinitions reader = new UnreadableDefinitions(name);
+        reader.read(
+                labels.entrySet().stream()
+                        .filter(label -> !label.getKey().equals(NAME))
+                        .map(label -> label.getKey().replaceFirst("[.\\[][0-9]+]?$", "") + ": "
+                                + label.getValue().replace('\n', ' '))
+                        .sorted()
+                        .collect(Collectors.joining("\n")),
+                true);
+        return reader.application();
+    }
+
+    private void read(String text, boolean yaml) {
+        int lineStart = 0;
+        boolean firstInLine = true;
+        for (Matcher matcher = TOKEN.matcher(text); matcher.find(); ) {
+            String token = matcher.group();
+            int column = matcher.start() - lineStart;
+            if (token.equals("\n")) {
+                lineStart = matcher.end();
+                firstInLine = true;
+            } else if (matcher.group("comment") == null) {
+                if (yaml && firstInLine) {
+                    // The dashes of a list may be in the column of its key.
+                    int inside = token.equals("-") ? column + 1 : column;
+                    levels.removeIf(level -> level.column() >= inside);
+                }
+                firstInLine = false;
+                if (matcher.group("key") != null) {
+                    beginKey(matcher.group("key"), column, yaml);
+                } else if (token.equals(DOMAINS) || token.equals(PATHS)) {
+                    beginKey(token, column, yaml);
+                } else {
+                    take(token);
+                }
+            }
+        }
+    }
+
+    private void beginKey(String key, int column, boolean yaml) {
+        if (!yaml) {
+            // The comma before it may be missing.
+            endKey();
+        }
+        String meaning = "";
+        if (levels.stream().noneMatch(Level::isKey)) {
+            String closest = Suggestion.closest(key, KEYS).orElse("");
+            meaning = SYNONYMS.getOrDefault(closest, closest);
+            mayHaveDomain |= meaning.isEmpty();
+        } else if (Set.of(DOMAINS, PATHS, LISTEN_PORT).contains(key)
+                && levels.stream().noneMatch(level -> CONDITIONS.contains(level.token()))) {
+            // It only seems to be nested, because a bracket is missing or the indentation is wrong.
+            meaning = key;
+        }
+        if (key.equals(NAME) && meaning.equals(NAME) && name.isPresent()) {
+            endApplication();
+        }
+        mayHaveDomain |= meaning.equals(DOMAINS);
+        push(new Level(key, column, meaning));
+    }
+
+    private void endKey() {
+        if (!levels.isEmpty() && levels.getLast().isKey()) {
+            levels.removeLast();
+        }
+    }
+
+    private void push(Level level) {
+        if (levels.size() < MAX_DEPTH) {
+            levels.addLast(level);
+        }
+    }
+
+    private void take(String token) {
+        Level inner = levels.isEmpty() ? new Level("", -1, "") : levels.getLast();
+        if ((token.equals("{") || token.equals("-")) && levels.stream().noneMatch(Level::isKey)) {
+            endApplication();
+        }
+        switch (token) {
+            case "{" -> push(new Level(token, inner.column(), ""));
+            case "[" -> push(new Level(token, inner.column(), inner.meaning()));
+            case "}", "]" -> endBracket(token.equals("}") ? "{" : "[");
+            case "," -> {
+                // Outside of brackets, it separates the values of one key.
+                if (!levels.stream().allMatch(Level::isKey)) {
+                    endKey();
+                }
+            }
+            case "-" -> {}
+            default -> {
+                mayHaveDomain |= levels.stream().noneMatch(Level::isKey);
+                takeValue(inner.meaning(), token);
+            }
+        }
+    }
+
+    private void endBracket(String opening) {
+        while (levels.stream().anyMatch(level -> level.token().equals(opening))) {
+            if (levels.removeLast().token().equals(opening)) {
+                return;
+            }
+        }
+    }
+
+    private void takeValue(String key, String value) {
+        switch (key) {
+            case NAME -> name = name.or(() -> parse(ScalarTypes.NAME, value));
+            case LISTEN_PORT -> listenPort = listenPort.or(() -> parse(NetworkTypes.PORT, value));
+            case "protocol" -> protocol = protocol.or(() -> parse(ApplicationSchema.PROTOCOL_NAME, value));
+            case PATHS -> takePath(value);
+            case DOMAINS -> {
+                // It may be written as a URL, or have a port or the punctuation of another syntax around it.
+                String[] parts = value.replaceFirst("^[a-z]+://", "").split("/", 2);
+                String host = parts[0].replaceFirst("[:@][0-9]*$", "");
+                List<String> valid = Stream.of(host.split("[^\\p{L}\\p{N}*._-]+", -1))
+                        .filter(word -> word.contains(".") || word.equals(host))
+                        .flatMap(word -> parse(NetworkTypes.DOMAIN, word).stream())
+                        .toList();
+                domains.addAll(valid);
+                skippedDomain |= valid.stream().noneMatch(UnreadableDefinitions::isWholeDomain);
+                if (parts.length > 1 && !parts[1].isEmpty()) {
+                    takePath("/" + parts[1]);
+                }
+            }
+            default -> {}
+        }
+    }
+
+    private void takePath(String value) {
+        String path = (Character.isLetterOrDigit(value.charAt(0)) ? "/" + value : value)
+                .replaceFirst("[?#;].*", "")
+                .replaceAll("/+", "/");
+        if (path.length() <= WireLimits.PATH_CHARS) {
+            parse(ScalarTypes.PATH_PREFIX, PathPrefix.beforePattern(path)).ifPresent(paths::add);
+        }
+    }
+
+    private static <T> Optional<T> parse(ScalarType<T> type, String text) {
+        try {
+            return Optional.of(type.parse(text));
+        } catch (BadValueException notValid) {
+            return Optional.empty();
+        }
+    }
+
+    private void endApplication() {
+        if ((!domains.isEmpty() || !paths.isEmpty()) && found.size() < WireLimits.APPLICATIONS) {
+            found.add(application());
+        }
+        domains.clear();
+        paths.clear();
+        mayHaveDomain = false;
+        skippedDomain = false;
+        name = Optional.empty();
+        listenPort = Optional.empty();
+        protocol = Optional.empty();
+    }
+
+    /** A word without a dot may be only a piece of a domain. */
+    private static boolean isWholeDomain(String domain) {
+        return domain.contains(".") || domain.equals("localhost");
+    }
+
+    private ApplicationConfig application() {
+        boolean incomplete = skippedDomain || (mayHaveDomain && domains.isEmpty());
+        Stream<String> closed = incomplete && paths.stream().anyMatch(path -> !path.equals("/"))
+                ? Stream.concat(
+                        Stream.of(Application.UNKNOWN_DOMAIN),
+                        domains.stream().filter(UnreadableDefinitions::isWholeDomain))
+                : domains.stream();
+        return new ApplicationConfig(
+                        name.orElse(defaultName),
+                        listenPort,
+                        Application.NO_PORT,
+                        protocol.orElse(ApplicationProtocol.HTTP),
+                        closed.distinct().limit(WireLimits.DOMAINS).toList(),
+                        paths.isEmpty()
+                                ? List.of("/")
+                                : paths.stream().limit(WireLimits.PATHS).toList(),
+                        Optional.empty(),
+                        0,
+                        ApplicationOptions.NONE,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty())
+                .closed();
+    }
+}

@@ -1,0 +1,196 @@
+package io.scrimplb.app.core.dnsprovider;
+
+import io.scrimplb.app.core.config.AcmeConfig;
+import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.core.dnsprovider.DnsLookups.Answer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the place for the TXT record of an ACME challenge (RFC 8555, 8.4), writes it, and waits until the authority can see it. Blocks for
+ * minutes. The message of each exception is one line without secrets. Thread-safe.
+ */
+public final class ChallengeDns {
+    private static final Logger log = LoggerFactory.getLogger(ChallengeDns.class);
+
+    private static final Duration LOOKUP_LIMIT = Duration.ofMinutes(1);
+    private static final Duration PROVIDER_LIMIT = Duration.ofMinutes(5);
+
+    /** The name servers of the cluster need a second. If they take longer, the name is not delegated to them. */
+    private static final Duration BUILT_IN_LIMIT = Duration.ofMinutes(1);
+
+    private static final Duration PAUSE = Duration.ofSeconds(2);
+
+    /** Many machines may share the address of a name server (anycast). The authority asks other ones than this load balancer. */
+    private static final Duration SPREADING = Duration.ofSeconds(5);
+
+    private static final int MAX_ALIASES = 8;
+    private static final int MAX_NAME_SERVERS = 13;
+
+    /** Time, which tests simulate. */
+    interface Time {
+        default long nanos() {
+            return System.nanoTime();
+        }
+
+        default void sleep(Duration time) throws InterruptedException {
+            TimeUnit.NANOSECONDS.sleep(time.toNanos());
+        }
+    }
+
+    private final Supplier<TxtStore> store;
+    private final boolean builtIn;
+    private final Optional<String> configuredZone;
+    private final DnsLookups lookups;
+    private final Time time;
+
+    /** @param ownServers the name servers of this cluster; not called before the first challenge */
+    public static ChallengeDns of(AcmeConfig.Dns config, Supplier<TxtStore> ownServers) {
+        Optional<TxtStore> provider = config.provider().map(ProviderStore::open);
+        Supplier<List<HostPort>> resolvers = () ->
+                config.resolvers().isEmpty() ? DnsLookups.resolversIn(Path.of("/etc/resolv.conf")) : config.resolvers();
+        return new ChallengeDns(
+                () -> provider.orElseGet(ownServers),
+                provider.isEmpty(),
+                config.zone(),
+                new DnsLookups(resolvers, DnsClient::ask),
+                new Time() {});
+    }
+
+    ChallengeDns(
+            Supplier<TxtStore> store, boolean builtIn, Optional<String> configuredZone, DnsLookups lookups, Time time) {
+        this.store = store;
+        this.builtIn = builtIn;
+        this.configuredZone = configuredZone;
+        this.lookups = lookups;
+        this.time = time;
+    }
+
+    /**
+     * Follows the CNAME records of a name, and finds the zone of the last one.
+     *
+     * @param permitted the names that a CNAME may lead to. Whoever owns the domain chooses them, and may be a tenant
+     */
+    public TxtRecord locate(String name, String value, Predicate<String> permitted) throws IOException {
+        long start = time.nanos();
+        String target = name;
+        Optional<String> alias = aliasOf(name);
+        for (int followed = 0; alias.isPresent(); followed++) {
+            if (followed == MAX_ALIASES || hasPassed(LOOKUP_LIMIT, start)) {
+                throw new IOException("the CNAME records of " + name + " do not end; correct them");
+            }
+            target = alias.get();
+            alias = aliasOf(target);
+        }
+        if (!target.equals(name) && !permitted.test(target)) {
+            throw new IOException(name + " is a CNAME for " + target
+                    + ", which is outside the domains of the backend's token; add it to them, or remove the CNAME");
+        }
+        return new TxtRecord(zoneOf(target, start), target, value);
+    }
+
+    /** Ignores the CNAME of a wildcard if a provider can write the name itself, because that record then takes precedence. */
+    private Optional<String> aliasOf(String name) throws IOException {
+        Optional<String> alias = lookups.alias(name);
+        String wildcard = "*" + name.substring(name.indexOf('.'));
+        return alias.isPresent() && !builtIn && alias.equals(lookups.alias(wildcard)) ? Optional.empty() : alias;
+    }
+
+    private String zoneOf(String name, long start) throws IOException {
+        if (configuredZone.isPresent() && ("." + name).endsWith("." + configuredZone.get())) {
+            return configuredZone.get();
+        }
+        for (String zone = name; !hasPassed(LOOKUP_LIMIT, start); zone = zone.substring(zone.indexOf('.') + 1)) {
+            if (lookups.isZone(zone)) {
+                return zone;
+            }
+            if (!zone.contains(".")) {
+                break;
+            }
+        }
+        throw new IOException("no zone in DNS contains " + name + "; check the name, or set acme.dns.resolvers");
+    }
+
+    /** One change at a time, because a provider may lock the zone meanwhile. */
+    public synchronized void add(TxtRecord record) throws IOException {
+        try {
+            store.get().add(record);
+        } catch (IOException e) {
+            throw new IOException(
+                    "acme.dns cannot create " + record.name() + " in the zone " + record.zone() + ": " + e.getMessage(),
+                    e);
+        }
+    }
+
+    /** Tries twice, because nobody else would remove the record. */
+    public void remove(TxtRecord record) throws IOException, InterruptedException {
+        try {
+            removeOnce(record);
+        } catch (IOException e) {
+            time.sleep(PAUSE);
+            removeOnce(record);
+        }
+    }
+
+    private synchronized void removeOnce(TxtRecord record) throws IOException {
+        store.get().remove(record);
+    }
+
+    /**
+     * Waits until each name server of the zone has the record. Skips those that have never answered: a firewall or NAT may hide them
+     * from this machine only. If that leaves none, the resolvers are asked.
+     */
+    public void await(TxtRecord record) throws IOException, InterruptedException {
+        long start = time.nanos();
+        Duration limit = builtIn ? BUILT_IN_LIMIT : PROVIDER_LIMIT;
+        List<String> pending = new ArrayList<>(lookups.nameServers(record.zone()).stream()
+                .limit(MAX_NAME_SERVERS)
+                .toList());
+        Set<String> answering = new HashSet<>();
+        while (!hasPassed(limit, start)) {
+            time.sleep(PAUSE);
+            for (Iterator<String> each = pending.iterator(); each.hasNext() && !hasPassed(limit, start); ) {
+                String server = each.next();
+                Answer answer = lookups.atNameServer(server, record);
+                if (answer != Answer.NONE) {
+                    answering.add(server);
+                }
+                if (answer == Answer.PRESENT || !answering.contains(server)) {
+                    each.remove();
+                }
+            }
+            if (pending.isEmpty() && (!answering.isEmpty() || lookups.atResolvers(record))) {
+                time.sleep(SPREADING);
+                return;
+            }
+        }
+        pending.retainAll(answering);
+        if (!pending.isEmpty()) {
+            throw new IOException(
+                    "the name server " + pending.get(0) + " does not have the TXT record " + record.name() + " after "
+                            + limit.toSeconds() + " s; "
+                            + (builtIn
+                                    ? "delegate that name to the load balancers that have dns.address"
+                                    : "check that acme.dns names the provider of the zone " + record.zone()));
+        }
+        log.warn(
+                "the TXT record {} cannot be checked from here; the authority is asked to look all the same",
+                record.name());
+    }
+
+    private boolean hasPassed(Duration limit, long startNanos) {
+        return time.nanos() - startNanos >= limit.toNanos();
+    }
+}

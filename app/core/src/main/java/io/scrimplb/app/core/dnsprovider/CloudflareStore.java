@@ -1,0 +1,59 @@
+package io.scrimplb.app.core.dnsprovider;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.util.List;
+
+/** The DNS records of Cloudflare's API v4, as in developers.cloudflare.com/api, "DNS Records" and "Zones". */
+record CloudflareStore(JsonApi api) implements RecordListStore {
+    /** The TTL "automatic", the only one that a proxied record can have. */
+    private static final long AUTOMATIC = 1;
+
+    @Override
+    public long minTtlSeconds() {
+        return 60;
+    }
+
+    @Override
+    public Listing list(String zone, String name, String type, long ttlSeconds) throws IOException {
+        String records = "/zones/" + zoneId(zone) + "/dns_records";
+        List<JsonNode> all = named(records + "?name=" + name + "&per_page=200", name);
+        boolean text = type.equals("TXT");
+        // A name behind Cloudflare's proxy stays there. Otherwise a change would reveal the load balancers.
+        boolean proxied =
+                !text && all.stream().anyMatch(record -> record.path("proxied").asBoolean());
+        List<Entry> entries = all.stream()
+                .filter(record -> record.path("type").asText().equals(type))
+                .map(record -> new Entry(
+                        record.path("id").asText(),
+                        record.path("content").asText(),
+                        proxied || record.path("ttl").asLong() == ttlSeconds))
+                .toList();
+        return new Listing(
+                records,
+                entries,
+                "PATCH",
+                value -> api.object()
+                        .put("type", type)
+                        .put("name", name)
+                        .put("content", text ? '"' + value + '"' : value)
+                        .put("ttl", proxied ? AUTOMATIC : ttlSeconds)
+                        .put("proxied", proxied));
+    }
+
+    private String zoneId(String zone) throws IOException {
+        List<JsonNode> zones = named("/zones?name=" + zone, zone);
+        if (zones.isEmpty()) {
+            throw new IOException("Cloudflare shows no zone " + zone
+                    + " to this token; give it the permissions Zone Read and DNS Edit for that zone");
+        }
+        return zones.get(0).path("id").asText();
+    }
+
+    private List<JsonNode> named(String path, String name) throws IOException {
+        return api.list(path, "result")
+                .valueStream()
+                .filter(each -> each.path("name").asText().equalsIgnoreCase(name))
+                .toList();
+    }
+}

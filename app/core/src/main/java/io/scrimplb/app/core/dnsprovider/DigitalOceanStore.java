@@ -1,0 +1,37 @@
+package io.scrimplb.app.core.dnsprovider;
+
+import java.io.IOException;
+import java.util.List;
+
+/** The domain records of DigitalOcean's API v2, as in github.com/digitalocean/openapi, {@code specification/resources/domains}. */
+record DigitalOceanStore(JsonApi api) implements RecordListStore {
+    @Override
+    public long minTtlSeconds() {
+        return 30;
+    }
+
+    @Override
+    public Listing list(String zone, String name, String type, long ttlSeconds) throws IOException {
+        String records = "/domains/" + zone + "/records";
+        // The filter takes the full name, but records have the relative one.
+        String relative = RecordStore.relativeName(name, zone);
+        List<Entry> entries = api.list(records + "?type=" + type + "&name=" + name + "&per_page=200", "domain_records")
+                .valueStream()
+                .filter(record -> record.path("name").asText().equals(relative)
+                        && record.path("type").asText().equals(type))
+                .map(record -> new Entry(
+                        Long.toString(record.path("id").asLong()),
+                        record.path("data").asText(),
+                        record.path("ttl").asLong() == ttlSeconds))
+                .toList();
+        return new Listing(
+                records,
+                entries,
+                "PUT",
+                value -> api.object()
+                        .put("type", type)
+                        .put("name", relative)
+                        .put("data", value)
+                        .put("ttl", ttlSeconds));
+    }
+}

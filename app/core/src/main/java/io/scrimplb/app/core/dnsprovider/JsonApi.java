@@ -1,0 +1,101 @@
+package io.scrimplb.app.core.dnsprovider;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.seed.io.BoundedHttpClient;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import org.jspecify.annotations.Nullable;
+
+/** The API of a provider: JSON over HTTP, with a bearer token. Limits the time and the size of responses, and follows no redirect. */
+public final class JsonApi {
+    private static final int MAX_QUOTED_CHARACTERS = 200;
+
+    /** A response with another status than 2xx. */
+    public static final class StatusException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        private final int status;
+
+        StatusException(int status, String message) {
+            super(message);
+            this.status = status;
+        }
+
+        public int status() {
+            return status;
+        }
+    }
+
+    private final BoundedHttpClient http = BoundedHttpClient.remote();
+    private final JsonTrees json = new JsonTrees();
+    private final URI base;
+    private final String token;
+
+    /** @param token empty for none */
+    public JsonApi(URI base, String token) {
+        this.base = base;
+        this.token = token;
+    }
+
+    ObjectNode object() {
+        return json.createObjectNode();
+    }
+
+    /**
+     * @param path empty for the base as it was given
+     * @return a missing node if the response is empty
+     * @throws IOException unless the status is 2xx
+     */
+    public JsonNode send(String method, String path, @Nullable JsonNode body) throws IOException {
+        URI target = path.isEmpty() ? base : URI.create(base.toString().replaceAll("/+$", "") + path);
+        HttpRequest.Builder request = HttpRequest.newBuilder(target);
+        if (!token.isEmpty()) {
+            request.header("Authorization", "Bearer " + token);
+        }
+        BoundedHttpClient.Reply reply = http.send(request.header("Content-Type", "application/json")
+                .method(
+                        method,
+                        body == null
+                                ? HttpRequest.BodyPublishers.noBody()
+                                : HttpRequest.BodyPublishers.ofString(json.text(body)))
+                .build());
+        JsonNode answer = parse(reply.body());
+        if (reply.status() / 100 != 2) {
+            throw new StatusException(
+                    reply.status(), (method + " " + path).strip() + " got status " + reply.status() + reason(answer));
+        }
+        return answer;
+    }
+
+    private JsonNode parse(byte[] body) throws IOException {
+        try {
+            return json.readTree(body);
+        } catch (JsonProcessingException e) {
+            return MissingNode.getInstance();
+        }
+    }
+
+    /** The provider's own words for an error, after a colon; empty if there are none. */
+    String reason(JsonNode answer) {
+        JsonNode words = answer.path("error").isTextual() && !answer.has("message")
+                ? answer.path("error")
+                : answer.findPath("message");
+        String text = words.asText().replaceAll("\\p{Cc}", " ");
+        text = token.isEmpty() ? text : text.replace(token, "***");
+        return text.isEmpty() ? "" : ": " + text.substring(0, Math.min(text.length(), MAX_QUOTED_CHARACTERS));
+    }
+
+    /** The list in an answer. An answer without it must not be taken for an empty list. */
+    public JsonNode list(String path, String key) throws IOException {
+        JsonNode list = send("GET", path, null).path(key);
+        if (!list.isArray()) {
+            throw new IOException("the answer to GET " + path + " has no list '" + key + "'; check the url");
+        }
+        return list;
+    }
+}

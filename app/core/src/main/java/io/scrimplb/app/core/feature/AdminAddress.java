@@ -1,0 +1,185 @@
+package io.scrimplb.app.core.feature;
+
+import io.scrimplb.app.core.config.AdminConfig;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.ScrimpConfig;
+import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.core.admin.AdminServer;
+import io.scrimplb.app.core.admin.AdminSettings;
+import io.scrimplb.app.core.admin.AdminSocket;
+import io.scrimplb.app.core.admin.AdminSources;
+import io.scrimplb.app.core.admin.ApiTokens;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.seed.address.HostAddresses;
+import io.scrimplb.seed.address.PrivateAddresses;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The admin address and the Unix socket of a role, with the resources that its features have registered. Thread-safe. */
+public final class AdminAddress implements Feature {
+    private static final Logger log = LoggerFactory.getLogger(AdminAddress.class);
+
+    /** Ports tried after a backend's default port, so that several backends run on a machine without configuration. */
+    private static final int BACKEND_PORT_RANGE = 100;
+
+    private final ScrimpConfig all;
+    private final Role role;
+    private final ApiTokens tokens;
+    private final Supplier<AdminSources> pages;
+    private final Optional<Path> file;
+    private final Optional<Path> state;
+    private volatile Optional<AdminServer> running = Optional.empty();
+    private volatile Optional<AdminSocket> socket = Optional.empty();
+    private volatile Optional<InetSocketAddress> bound = Optional.empty();
+
+    /**
+     * @param state the directory for the Unix socket; empty for none
+     * @param pages asked at the start, when all features have opened
+     */
+    public AdminAddress(
+            LoadedConfig loaded, Role role, Optional<Path> state, ApiTokens tokens, Supplier<AdminSources> pages) {
+        this.tokens = tokens;
+        this.all = loaded.config();
+        this.file = loaded.file();
+        this.role = role;
+        this.state = state;
+        this.pages = pages;
+    }
+
+    @Override
+    public void start() throws StartException {
+        Optional<HostPort> wanted = all.admin().addressFor(role);
+        socket = state.flatMap(this::claim);
+        if (wanted.isEmpty() && socket.isEmpty()) {
+            return;
+        }
+        AdminServer server = new AdminServer(pages.get());
+        running = Optional.of(server);
+        if (wanted.isPresent()) {
+            bind(server, wanted.get());
+            bound = Optional.of(server.address());
+        }
+        String name = wanted.map(
+                        address -> new HostPort(address.host(), server.address().getPort()).toString())
+                .orElse(AdminConfig.OFF);
+        socket.ifPresent(own -> {
+            try {
+                own.describe(name, file);
+                server.listen(own.path());
+                log.info("commands reach this process at {}", own.path());
+            } catch (IOException e) {
+                warnNoSocket(own.path(), e);
+            }
+        });
+    }
+
+    private Optional<AdminSocket> claim(Path directory) {
+        try {
+            return Optional.of(AdminSocket.claim(directory, role));
+        } catch (IOException e) {
+            warnNoSocket(directory, e);
+            return Optional.empty();
+        }
+    }
+
+    private static void warnNoSocket(Path place, IOException cause) {
+        log.warn(
+                "commands such as 'scrimp status' have no socket, because {} cannot be used ({}); let STATE_DIRECTORY"
+                        + " name a directory that this user may write to",
+                place,
+                IoErrorText.text(cause));
+    }
+
+    /** The configured token, or the generated one. If that cannot be saved, nobody knows it, and the address stays closed. */
+    private Optional<String> token() {
+        AdminConfig config = all.admin();
+        Optional<String> configured = config.token().filter(token -> !token.isBlank());
+        if (configured.isPresent() || !config.generatesToken()) {
+            return configured;
+        }
+        Supplier<String> fresh = () -> ClusterSecret.generate().reveal();
+        try {
+            AdminSocket own = socket.orElseThrow(() -> new IOException("there is no state directory"));
+            String token = own.token(fresh);
+            log.info("the admin address needs the token in {}", own.tokenFile());
+            return Optional.of(token);
+        } catch (IOException e) {
+            log.warn("the generated admin token cannot be saved ({}); set admin-token", IoErrorText.text(e));
+            return Optional.of(fresh.get());
+        }
+    }
+
+    /** The bound address; empty if it is off or closed. */
+    public Optional<InetSocketAddress> address() {
+        return bound;
+    }
+
+    /** Adds its thread to those that the watchdog checks. */
+    public void addThread(Map<String, Executor> threads) {
+        running.ifPresent(server -> threads.put("the admin address", server.thread()));
+    }
+
+    @Override
+    public void close() {
+        Optional<AdminServer> before = running;
+        running = Optional.empty();
+        before.ifPresent(AdminServer::close);
+        bound = Optional.empty();
+        Optional<AdminSocket> claimed = socket;
+        socket = Optional.empty();
+        claimed.ifPresent(AdminSocket::close);
+    }
+
+    private void bind(AdminServer server, HostPort wanted) throws StartException {
+        AdminConfig config = all.admin();
+        String token = token().orElse(null);
+        int range = role == Role.BACKEND && config.address().isEmpty() ? BACKEND_PORT_RANGE : 0;
+        for (int offset = 0; ; offset++) {
+            InetSocketAddress address = new InetSocketAddress(wanted.host(), wanted.port() + offset);
+            if (address.isUnresolved()) {
+                throw new StartException(
+                        StartException.Kind.CONFIGURATION,
+                        "admin-address " + wanted + ": the host is not known; use an IP address, such as 127.0.0.1");
+            }
+            try {
+                server.listen(new AdminSettings(address, token, tokens));
+                log.info("admin address http://{}/", AddressText.of(server.address()));
+                warnIfPublic(server.address().getAddress());
+                return;
+            } catch (StartException e) {
+                if (e.kind() != StartException.Kind.PORT || offset >= range) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /** Somebody on the way could read the tokens and use them. */
+    private static void warnIfPublic(InetAddress bound) {
+        if (isPublic(bound, HostAddresses.all())) {
+            log.warn(
+                    "the admin address can be reached from the internet, and tokens cross it unencrypted: use 127.0.0.1"
+                            + " with an SSH tunnel, or the address of a VPN");
+        }
+    }
+
+    /** @param own addresses of this machine; only used if the server listens on all of them */
+    static boolean isPublic(InetAddress bound, List<InetAddress> own) {
+        return (bound.isAnyLocalAddress() ? own.stream() : Stream.of(bound))
+                .anyMatch(address -> !PrivateAddresses.isPrivate(address));
+    }
+}

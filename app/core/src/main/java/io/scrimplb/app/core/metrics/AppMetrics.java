@@ -1,0 +1,25 @@
+package io.scrimplb.app.core.metrics;
+
+import io.scrimplb.app.core.metrics.Metrics.Descriptor;
+
+/** The metrics of the cluster, the tunnels and the shared configuration. A feature module declares its own metrics where it registers them. */
+public final class AppMetrics {
+    public static final Descriptor MESSAGES_REFUSED = new Descriptor(
+            "scrimp_member_messages_refused_total", "Messages and connections that were refused on the cluster port.");
+    public static final Descriptor MESSAGES_DROPPED = new Descriptor(
+            "scrimp_member_messages_dropped_total",
+            "Messages between members that were dropped because the other one is slow or gone.");
+    public static final Descriptor TUNNELS = new Descriptor(
+            "scrimp_tunnels", "Open tunnels: from backends at a load balancer, to load balancers at a backend.");
+    public static final Descriptor CONFIG_CONFLICTS = new Descriptor(
+            "scrimp_config_conflicts",
+            "Documents of the shared configuration that were changed on both sides of a partition.");
+    public static final Descriptor MEMBERS =
+            new Descriptor("scrimp_members", "Members of the cluster, including this one.");
+    public static final Descriptor MEMBER_CHANGES =
+            new Descriptor("scrimp_member_changes_total", "Members that joined, left or stopped answering.");
+    public static final Descriptor SEED_PUSHES =
+            new Descriptor("scrimp_seed_push_total", "Attempts to publish the address of this load balancer.");
+
+    private AppMetrics() {}
+}

@@ -1,0 +1,138 @@
+package io.scrimplb.app.core.metrics;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The meters of one process. Sources are asked at each scrape, on any thread, and must not block. Labels are given as name, value, name, value.
+ * Thread-safe.
+ *
+ * <p>Micrometer is not loaded until the first scrape, because it takes 2 MB and a third of the time until the first request is routed. Many
+ * processes are never scraped.
+ */
+public final class Metrics implements AutoCloseable {
+    /** The content type of {@link #scrape}. */
+    public static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
+
+    /**
+     * What all series of a metric share.
+     *
+     * @param name as Prometheus shows it, such as {@code process_cpu_seconds_total}
+     */
+    public record Descriptor(String name, String help) {}
+
+    private record Series(Descriptor metric, List<String> labels) {}
+
+    /** Kept after they have run, because Micrometer has only weak references to the sources. */
+    private final List<Consumer<PrometheusMeterRegistry>> binders = new CopyOnWriteArrayList<>();
+
+    private final Map<Series, LongAdder> counters = new ConcurrentHashMap<>();
+
+    // Guarded by this, as are the following fields.
+    private final List<Runnable> beforeScrape = new ArrayList<>();
+    private int bound;
+    private @Nullable PrometheusMeterRegistry registry;
+    private @Nullable JvmGcMetrics garbageCollection;
+
+    /** Adds any kind of meter. The binder runs once, at the next scrape. */
+    public void bind(Consumer<PrometheusMeterRegistry> binder) {
+        binders.add(binder);
+    }
+
+    /** Adds one series of a gauge. */
+    public void gauge(Descriptor metric, Supplier<Number> source, String... labels) {
+        bind(meters -> Gauge.builder(metric.name(), source)
+                .description(metric.help())
+                .tags(labels)
+                .register(meters));
+    }
+
+    /**
+     * Adds a gauge whose series come and go.
+     *
+     * @param source the value for each value of the label; some hundred at most
+     */
+    public void gauges(Descriptor metric, String label, Supplier<Map<String, ? extends Number>> source) {
+        bind(meters -> {
+            MultiGauge gauge =
+                    MultiGauge.builder(metric.name()).description(metric.help()).register(meters);
+            beforeScrape.add(() -> {
+                List<MultiGauge.Row<?>> rows = new ArrayList<>();
+                source.get().forEach((key, value) -> rows.add(MultiGauge.Row.of(Tags.of(label, key), value)));
+                gauge.register(rows, true);
+            });
+        });
+    }
+
+    /** Adds one series of a counter, whose source only grows. */
+    public void counter(Descriptor metric, Supplier<Number> source, String... labels) {
+        bind(meters -> FunctionCounter.builder(
+                        metric.name(), source, count -> count.get().doubleValue())
+                .description(metric.help())
+                .tags(labels)
+                .register(meters));
+    }
+
+    /** The count behind one series of a counter. The first call adds the series. */
+    public LongAdder counter(Descriptor metric, String... labels) {
+        return counters.computeIfAbsent(new Series(metric, List.of(labels)), series -> {
+            LongAdder count = new LongAdder();
+            counter(metric, count::sum, labels);
+            return count;
+        });
+    }
+
+    /** The registry with all meters so far. Loads Micrometer. */
+    private PrometheusMeterRegistry registry() {
+        PrometheusMeterRegistry meters = registry;
+        if (meters == null) {
+            meters = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+            new JvmMemoryMetrics().bindTo(meters);
+            new JvmThreadMetrics().bindTo(meters);
+            ProcessMetrics.register(this);
+            garbageCollection = new JvmGcMetrics();
+            garbageCollection.bindTo(meters);
+            registry = meters;
+        }
+        // After a lack of memory, the next scrape goes on with the binder that failed.
+        for (; bound < binders.size(); bound++) {
+            binders.get(bound).accept(meters);
+        }
+        return meters;
+    }
+
+    /** Writes all metrics in the text format of Prometheus. Simultaneous scrapes wait for each other. */
+    public synchronized void scrape(OutputStream out) throws IOException {
+        PrometheusMeterRegistry meters = registry();
+        beforeScrape.forEach(Runnable::run);
+        meters.scrape(out, CONTENT_TYPE);
+    }
+
+    @Override
+    public synchronized void close() {
+        if (garbageCollection != null) {
+            garbageCollection.close();
+        }
+        if (registry != null) {
+            registry.close();
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package io.scrimplb.app.core.metrics;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+import io.scrimplb.app.core.metrics.Metrics.Descriptor;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Metrics of the process, with the names that all Prometheus clients use. Micrometer's own binders have other names. */
+public final class ProcessMetrics {
+    private static final Path STATUS = Path.of("/proc/self/status");
+    private static final String RESIDENT = "VmRSS:";
+    private static final long BYTES_PER_KIB = 1024;
+
+    private ProcessMetrics() {}
+
+    /** Leaves out what the platform does not provide. */
+    static void register(Metrics metrics) {
+        metrics.gauge(
+                new Descriptor("process_start_time_seconds", "Start of the process, in seconds since the epoch."),
+                () -> ManagementFactory.getRuntimeMXBean().getStartTime() / 1e3);
+        if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
+            metrics.counter(
+                    new Descriptor("process_cpu_seconds_total", "CPU time, user and system."),
+                    () -> unix.getProcessCpuTime() / 1e9);
+            metrics.gauge(
+                    new Descriptor("process_open_fds", "Open file descriptors."), unix::getOpenFileDescriptorCount);
+            metrics.gauge(
+                    new Descriptor("process_max_fds", "Limit of open file descriptors."),
+                    unix::getMaxFileDescriptorCount);
+        }
+        if (residentBytes() > 0) {
+            metrics.gauge(
+                    new Descriptor("process_resident_memory_bytes", "Resident memory."), ProcessMetrics::residentBytes);
+        }
+    }
+
+    /** The memory of this process that is in RAM; 0 if unknown. */
+    public static long residentBytes() {
+        try {
+            for (String line : Files.readAllLines(STATUS)) {
+                if (line.startsWith(RESIDENT)) {
+                    // "VmRSS:     123456 kB"
+                    String[] words = line.substring(RESIDENT.length()).strip().split(" ", 2);
+                    return Long.parseLong(words[0]) * BYTES_PER_KIB;
+                }
+            }
+        } catch (IOException | NumberFormatException e) {
+            return 0;
+        }
+        return 0;
+    }
+}

@@ -1,0 +1,29 @@
+package io.scrimplb.app.core.peers;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.IOException;
+import java.util.function.Function;
+
+/**
+ * The text form of the messages of a {@link Topic}.
+ *
+ * @param encoder called on the sender's thread
+ * @param decoder called on the subscriber's worker
+ */
+public record Codec<M>(Function<M, String> encoder, Decoder<M> decoder) {
+    /** For messages that are plain text. */
+    public static final Codec<String> TEXT = new Codec<>(text -> text, text -> text);
+
+    /** For messages that are JSON. Any exception of the reader means that a message is not valid. */
+    public static <M> Codec<M> json(Function<M, JsonNode> writer, Function<JsonNode, M> reader) {
+        JsonTrees json = new JsonTrees();
+        return new Codec<>(message -> json.text(writer.apply(message)), text -> reader.apply(json.readTree(text)));
+    }
+
+    /** Reads a message. Any exception means that it is not valid. */
+    @FunctionalInterface
+    public interface Decoder<M> {
+        M decode(String text) throws IOException;
+    }
+}

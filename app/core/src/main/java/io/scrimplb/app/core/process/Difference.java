@@ -1,0 +1,82 @@
+package io.scrimplb.app.core.process;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What has changed between two sequences. Equal elements are skipped quickly, so work that follows a change need not grow with what stays.
+ * An element that was replaced is in both lists.
+ */
+public record Difference<T>(List<T> removed, List<T> added) {
+
+    /** @param order of both sequences. If they are not sorted, some elements that have stayed may count as replaced */
+    public static <T> Difference<T> between(Iterable<T> before, Iterable<T> after, Comparator<? super T> order) {
+        Difference<T> found = new Difference<>(new ArrayList<>(), new ArrayList<>());
+        if (before == after) {
+            return found;
+        }
+        Iterator<T> olds = before.iterator();
+        Iterator<T> news = after.iterator();
+        T old = next(olds);
+        T now = next(news);
+        while (old != null || now != null) {
+            if (Objects.equals(old, now)) {
+                old = next(olds);
+                now = next(news);
+                continue;
+            }
+            int first = old == null ? 1 : now == null ? -1 : order.compare(old, now);
+            if (old != null && first <= 0) {
+                found.removed.add(old);
+                old = next(olds);
+            }
+            if (now != null && first >= 0) {
+                found.added.add(now);
+                now = next(news);
+            }
+        }
+        return found;
+    }
+
+    /** For sequences that are sorted by a key. */
+    public static <T, K extends Comparable<K>> Difference<T> by(
+            Function<T, K> key, Iterable<T> before, Iterable<T> after) {
+        return between(before, after, Comparator.comparing(key));
+    }
+
+    /** The keys for which two maps do not have equal values. */
+    public static <K> Set<K> keys(Map<K, ?> before, Map<K, ?> after) {
+        Set<K> keys = new HashSet<>();
+        if (before != after) {
+            before.forEach((key, value) -> {
+                if (!value.equals(after.get(key))) {
+                    keys.add(key);
+                }
+            });
+            after.keySet().stream().filter(key -> !before.containsKey(key)).forEach(keys::add);
+        }
+        return keys;
+    }
+
+    /** The keys of all elements that were removed or added. */
+    public <K> Set<K> keys(Function<T, K> key) {
+        return Stream.concat(removed.stream(), added.stream())
+                .map(key)
+                .collect(Collectors.toCollection(LinkedHashSet::new));
+    }
+
+    private static <T> @Nullable T next(Iterator<T> elements) {
+        return elements.hasNext() ? elements.next() : null;
+    }
+}

@@ -1,0 +1,66 @@
+package io.scrimplb.app.core.process.handover;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.proxy.transport.DatagramState;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What a process gets last from the one that it replaces: the UDP flows and QUIC connections, which change until then.
+ *
+ * @param ports by the address of each UDP port. Whoever has received or copied this record has to close the descriptors
+ */
+public record DatagramHandover(Map<InetSocketAddress, DatagramState> ports) {
+    /** Of a process without UDP ports, or of one that has died. */
+    public static final DatagramHandover NONE = new DatagramHandover(Map.of());
+
+    List<Integer> descriptors() {
+        return ports.values().stream()
+                .flatMap(state -> state.descriptors().stream())
+                .toList();
+    }
+
+    /** Describes everything but the descriptors. */
+    void describe(ObjectNode message) {
+        ArrayNode list = message.putArray("udp-ports");
+        ports.forEach((address, state) -> HandoverState.address(list.addObject(), address)
+                .put("state", state.description())
+                .put("sockets", state.descriptors().size()));
+    }
+
+    /** Reads a description and receives the descriptors that belong to it, if there are any. */
+    static DatagramHandover receive(JsonNode description, DescriptorSocket from) throws IOException {
+        int all = 0;
+        for (JsonNode port : description.path("udp-ports")) {
+            all += port.path("sockets").asInt();
+        }
+        return read(description, all == 0 ? List.of() : from.receive(all, DescriptorSocket.PASSING));
+    }
+
+    private static DatagramHandover read(JsonNode description, List<Integer> descriptors) throws IOException {
+        Map<InetSocketAddress, DatagramState> ports = new LinkedHashMap<>();
+        int next = 0;
+        for (JsonNode port : description.path("udp-ports")) {
+            int end = next + port.path("sockets").asInt();
+            ports.put(
+                    HandoverState.address(port),
+                    new DatagramState(port.path("state").asText(), descriptors.subList(next, end)));
+            next = end;
+        }
+        return new DatagramHandover(ports);
+    }
+
+    /** As {@link HandoverState#copy}. */
+    public DatagramHandover copy(StateDirectory state) throws IOException {
+        ObjectNode description = new JsonTrees().createObjectNode();
+        describe(description);
+        return descriptors().isEmpty() ? this : read(description, DescriptorSocket.copy(descriptors(), state));
+    }
+}

@@ -1,0 +1,192 @@
+package io.scrimplb.app.core.process.handover;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.process.handover.HandoverException.Kind;
+import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import jdk.net.ExtendedSocketOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A connection between the running and the new process, with JSON objects in lines. Used by one thread. */
+final class HandoverConnection implements AutoCloseable {
+    static final int PROTOCOL = 1;
+
+    static final String TYPE = "type";
+    static final String HELLO = "hello";
+    static final String WELCOME = "welcome";
+    static final String HOLDS = "holds";
+    static final String SOCKETS = "sockets";
+    static final String RELEASE = "release";
+    static final String RELEASED = "released";
+    static final String READY = "ready";
+    static final String GOODBYE = "goodbye";
+    static final String ABORT = "abort";
+    static final String REASON = "reason";
+
+    /** Maximum bytes of a message. A listener takes about 60, and a UDP flow about 100. */
+    private static final int MAX_BYTES = 4 << 20;
+
+    private static final int READ_BYTES = 4096;
+    private static final long WRITE_MILLIS = 5_000;
+    private static final Logger log = LoggerFactory.getLogger(HandoverConnection.class);
+
+    private final SocketChannel channel;
+    private final Selector selector;
+    private final JsonTrees mapper = new JsonTrees();
+    private final ByteBuffer received = ByteBuffer.allocate(READ_BYTES).flip();
+
+    HandoverConnection(SocketChannel channel) throws IOException {
+        this.channel = channel;
+        this.selector = Selector.open();
+        channel.configureBlocking(false);
+        channel.register(selector, SelectionKey.OP_READ);
+    }
+
+    /** @param own a file that this process has created */
+    boolean isSameUser(Path own) throws IOException {
+        return channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().equals(Files.getOwner(own));
+    }
+
+    ObjectNode message(String type) {
+        return mapper.createObjectNode().put(TYPE, type);
+    }
+
+    void send(ObjectNode message) throws HandoverException {
+        ByteBuffer bytes = ByteBuffer.wrap((message + "\n").getBytes(StandardCharsets.UTF_8));
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(WRITE_MILLIS);
+        try {
+            while (bytes.hasRemaining()) {
+                if (channel.write(bytes) == 0) {
+                    if (System.nanoTime() - deadline >= 0) {
+                        throw new HandoverException(Kind.SILENT, "it does not read");
+                    }
+                    Thread.onSpinWait();
+                }
+            }
+        } catch (IOException e) {
+            throw gone(e);
+        }
+    }
+
+    /** Tells why this process gives up, if the other one still listens. */
+    void abort(String reason) {
+        try {
+            send(message(ABORT).put(REASON, reason));
+        } catch (HandoverException e) {
+            log.debug("the other process does not learn that this one gives up: {}", e.getMessage());
+        }
+    }
+
+    /**
+     * Waits for a message.
+     *
+     * @throws HandoverException if another one comes, or none
+     */
+    JsonNode receive(String type, Duration limit) throws HandoverException {
+        return receive(type, type, limit);
+    }
+
+    /** As {@link #receive(String, Duration)}, where a message of an optional type may come first. Returns either. */
+    JsonNode receive(String optional, String type, Duration limit) throws HandoverException {
+        JsonNode message = parse(line(limit));
+        String found = message.path(TYPE).asText();
+        if (found.equals(ABORT)) {
+            throw new HandoverException(Kind.REFUSED, message.path(REASON).asText("it gives no reason"));
+        }
+        if (!found.equals(type) && !found.equals(optional)) {
+            throw new HandoverException(Kind.SILENT, "it said \"" + found + "\" instead of \"" + type + "\"");
+        }
+        return message;
+    }
+
+    /** Whether the other process lives, as far as this one knows. Returns at once. */
+    boolean isOpen() {
+        if (received.hasRemaining()) {
+            return true;
+        }
+        received.clear();
+        try {
+            return channel.read(received) >= 0;
+        } catch (IOException e) {
+            return false;
+        } finally {
+            received.flip();
+        }
+    }
+
+    private JsonNode parse(String line) throws HandoverException {
+        try {
+            return mapper.readTree(line);
+        } catch (JsonProcessingException e) {
+            throw new HandoverException(Kind.SILENT, "its message is not valid JSON");
+        }
+    }
+
+    private String line(Duration limit) throws HandoverException {
+        long deadline = System.nanoTime() + limit.toNanos();
+        ByteArrayOutputStream line = new ByteArrayOutputStream();
+        while (line.size() < MAX_BYTES) {
+            while (received.hasRemaining()) {
+                byte next = received.get();
+                if (next == '\n') {
+                    return line.toString(StandardCharsets.UTF_8);
+                }
+                line.write(next);
+            }
+            fill(deadline, limit);
+        }
+        throw new HandoverException(Kind.SILENT, "its message is too long");
+    }
+
+    private void fill(long deadlineNanos, Duration limit) throws HandoverException {
+        try {
+            received.clear();
+            int count = channel.read(received);
+            // Reads first: an answer that is there counts, even if this process stood still until the time was over.
+            while (count == 0) {
+                long left = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
+                if (left <= 0) {
+                    throw new HandoverException(Kind.SILENT, "it has not answered for " + limit.toSeconds() + " s");
+                }
+                selector.select(left);
+                selector.selectedKeys().clear();
+                count = channel.read(received);
+            }
+            if (count < 0) {
+                throw new HandoverException(Kind.GONE, "it has ended");
+            }
+        } catch (IOException e) {
+            throw gone(e);
+        } finally {
+            received.flip();
+        }
+    }
+
+    private static HandoverException gone(IOException cause) {
+        return new HandoverException(Kind.GONE, "it has ended: " + IoErrorText.text(cause));
+    }
+
+    @Override
+    public void close() {
+        try {
+            selector.close();
+            channel.close();
+        } catch (IOException e) {
+            log.debug("a connection was not closed: {}", IoErrorText.text(e));
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package io.scrimplb.app.core.process.handover;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.proxy.transport.ListenAddress;
+import io.scrimplb.seed.io.IpLiteral;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+
+/**
+ * What a process gets from the one that it replaces.
+ *
+ * @param sockets file descriptors of the listening sockets, by address. Whoever has this record has to close them
+ * @param ticketKeys keys with which clients resume TLS sessions
+ * @param applications number of applications that clients can reach
+ * @param otherMembers number of the other members in its cluster
+ */
+public record HandoverState(
+        Map<ListenAddress, List<Integer>> sockets, List<byte[]> ticketKeys, int applications, int otherMembers) {
+
+    /** Of a process that replaces no other one. */
+    public static final HandoverState NONE = new HandoverState(Map.of(), List.of(), 0, 0);
+
+    /** Descriptors in the order in which they are passed. */
+    private List<Integer> descriptors() {
+        return inOrder(sockets.keySet()).stream()
+                .flatMap(address -> sockets.getOrDefault(address, List.of()).stream())
+                .toList();
+    }
+
+    /** TCP first, because a version that knows no UDP takes only the first descriptors. */
+    private static List<ListenAddress> inOrder(Collection<ListenAddress> addresses) {
+        return addresses.stream()
+                .sorted(Comparator.comparing(ListenAddress::udp))
+                .toList();
+    }
+
+    /** Lists addresses in two arrays: {@code name} for TCP, and with {@code udp-} in front for UDP. */
+    static void writeAddresses(
+            ObjectNode message,
+            String name,
+            Collection<ListenAddress> addresses,
+            BiConsumer<ListenAddress, ObjectNode> more) {
+        ArrayNode tcp = message.putArray(name);
+        ArrayNode udp = message.putArray("udp-" + name);
+        for (ListenAddress one : addresses) {
+            more.accept(one, address((one.udp() ? udp : tcp).addObject(), one.address()));
+        }
+    }
+
+    /** Reads what {@link #writeAddresses} has written, TCP first. */
+    static Map<ListenAddress, JsonNode> readAddresses(JsonNode message, String name) throws IOException {
+        Map<ListenAddress, JsonNode> found = new LinkedHashMap<>();
+        for (JsonNode tcp : message.path(name)) {
+            found.put(ListenAddress.tcp(address(tcp)), tcp);
+        }
+        for (JsonNode udp : message.path("udp-" + name)) {
+            found.put(ListenAddress.udp(address(udp)), udp);
+        }
+        return found;
+    }
+
+    /** Describes everything but the descriptors. */
+    void describe(ObjectNode message) {
+        writeAddresses(
+                message,
+                "listeners",
+                sockets.keySet(),
+                (address, json) -> json.put(
+                        "sockets", sockets.getOrDefault(address, List.of()).size()));
+        ArrayNode keys = message.putArray("ticket-keys");
+        ticketKeys.forEach(keys::add);
+
+        message.put("applications", applications).put("other-members", otherMembers);
+    }
+
+    static ObjectNode address(ObjectNode json, InetSocketAddress address) {
+        return json.put("address", address.getAddress().getHostAddress()).put("port", address.getPort());
+    }
+
+    /** Reads an address; a host that is no IP address is refused. */
+    static InetSocketAddress address(JsonNode json) throws IOException {
+        InetAddress host = IpLiteral.parse(json.path("address").asText())
+                .orElseThrow(() -> new IOException("a listener has no IP address"));
+        return new InetSocketAddress(host, json.path("port").asInt());
+    }
+
+    void send(Path to) throws IOException {
+        DescriptorSocket.send(to, descriptors(), DescriptorSocket.PASSING);
+    }
+
+    /** Reads a description and receives the descriptors that belong to it. */
+    static HandoverState receive(JsonNode description, DescriptorSocket from) throws IOException {
+        Map<ListenAddress, Integer> counts = new LinkedHashMap<>();
+        readAddresses(description, "listeners")
+                .forEach((address, listener) ->
+                        counts.put(address, listener.path("sockets").asInt()));
+        int all = counts.values().stream().mapToInt(Integer::intValue).sum();
+        List<byte[]> keys = new ArrayList<>();
+        for (JsonNode key : description.path("ticket-keys")) {
+            keys.add(key.binaryValue());
+        }
+
+        return new HandoverState(
+                divide(counts, from.receive(all, DescriptorSocket.PASSING)),
+                keys,
+                description.path("applications").asInt(),
+                description.path("other-members").asInt());
+    }
+
+    private static Map<ListenAddress, List<Integer>> divide(
+            Map<ListenAddress, Integer> counts, List<Integer> descriptors) {
+        Map<ListenAddress, List<Integer>> sockets = new LinkedHashMap<>();
+        int next = 0;
+        for (Map.Entry<ListenAddress, Integer> one : counts.entrySet()) {
+            sockets.put(one.getKey(), List.copyOf(descriptors.subList(next, next + one.getValue())));
+            next += one.getValue();
+        }
+        return sockets;
+    }
+
+    /**
+     * Copies the descriptors in this process.
+     *
+     * @param state the directory for all state of this process, for a Unix socket that exists meanwhile
+     */
+    public HandoverState copy(StateDirectory state) throws IOException {
+        Map<ListenAddress, Integer> counts = new LinkedHashMap<>();
+        inOrder(sockets.keySet())
+                .forEach(address -> counts.put(
+                        address, sockets.getOrDefault(address, List.of()).size()));
+        return new HandoverState(
+                divide(counts, DescriptorSocket.copy(descriptors(), state)), ticketKeys, applications, otherMembers);
+    }
+}

@@ -1,0 +1,133 @@
+package io.scrimplb.app.core.process.program;
+
+import io.scrimplb.app.core.process.Worker;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/** Another program that runs. The variables {@code SCRIMP_*} are removed from its environment, because they may hold secrets. */
+public final class Program {
+    /** How much of its output is kept. */
+    private static final int MAX_OUTPUT_BYTES = 2_000;
+
+    private static final int MAX_QUOTED_CHARACTERS = 500;
+
+    private final String call;
+    private final Process process;
+    private final StringBuffer captured = new StringBuffer();
+    private final CountDownLatch outputEnded = new CountDownLatch(1);
+
+    private Program(String call, Process process) {
+        this.call = call;
+        this.process = process;
+    }
+
+    /** @throws IOException if it cannot be started; the message is one line */
+    public static Program start(List<String> command) throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+        builder.environment().keySet().removeIf(key -> key.startsWith("SCRIMP_"));
+        try {
+            Program program = new Program(String.join(" ", command), builder.start());
+            var unused = Worker.runOnce("program", program::read).thenRun(program.outputEnded::countDown);
+            return program;
+        } catch (IOException e) {
+            throw new IOException(command.get(0) + " cannot be started: " + e.getMessage(), e);
+        }
+    }
+
+    /** Starts a program and waits for it; see {@link #finish}. */
+    public static String run(List<String> command, Duration limit) throws IOException {
+        return start(command).finish(limit);
+    }
+
+    public boolean isAlive() {
+        return process.isAlive();
+    }
+
+    /** Writes a line to its standard input. */
+    public void say(String line) throws IOException {
+        process.getOutputStream().write((line + "\n").getBytes(StandardCharsets.UTF_8));
+        process.getOutputStream().flush();
+    }
+
+    /**
+     * Closes its input and waits for its end. After the limit, it is killed with its children.
+     *
+     * @return the start of its output, as one line
+     * @throws IOException unless it exits with 0 in time; the message is one line with its output
+     */
+    public String finish(Duration limit) throws IOException {
+        boolean ended = false;
+        try {
+            closeInput();
+            ended = process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS);
+            if (ended) {
+                // A child that it left behind may keep the pipe open.
+                outputEnded.await(1, TimeUnit.SECONDS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("'" + call + "' was interrupted");
+        } finally {
+            if (!ended) {
+                process.descendants().forEach(ProcessHandle::destroyForcibly);
+                process.destroyForcibly();
+            }
+        }
+        String output = captured.toString().replaceAll("[\\s\\p{Cc}]+", " ").strip();
+        if (ended && process.exitValue() == 0) {
+            return output;
+        }
+        throw new IOException("'" + call + "' "
+                + (ended
+                        ? "exited with status " + process.exitValue()
+                        : "did not end within " + limit.toSeconds() + " s")
+                + (output.isEmpty()
+                        ? ""
+                        : ": " + output.substring(0, Math.min(output.length(), MAX_QUOTED_CHARACTERS))));
+    }
+
+    /** Waits for its end, and sends it the signal TERM after the limit. Returns its exit status; 137 if it had to be killed. */
+    public int stopAfter(Duration limit) throws IOException {
+        closeInput();
+        try {
+            if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
+                process.toHandle().destroy();
+            }
+            return process.waitFor(1, TimeUnit.SECONDS) ? process.exitValue() : 137;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("'" + call + "' was interrupted");
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
+    private void closeInput() {
+        try {
+            process.getOutputStream().close();
+        } catch (IOException e) {
+            // It has ended already, and its exit status says why.
+        }
+    }
+
+    /** Reads to the end, so that the program is never blocked by a full pipe. */
+    private void read() {
+        byte[] buffer = new byte[1024];
+        try (InputStream from = process.getInputStream()) {
+            for (int read = from.read(buffer); read >= 0; read = from.read(buffer)) {
+                int kept = Math.min(read, MAX_OUTPUT_BYTES - captured.length());
+                if (kept > 0) {
+                    captured.append(new String(buffer, 0, kept, StandardCharsets.UTF_8));
+                }
+            }
+        } catch (IOException e) {
+            // The program was killed; what it said until then is kept.
+        }
+    }
+}

@@ -1,0 +1,318 @@
+package io.scrimplb.app.core.process.state;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipal;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import java.util.zip.CRC32;
+import java.util.zip.CheckedInputStream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipException;
+import java.util.zip.ZipFile;
+import java.util.zip.ZipOutputStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The files of a machine's configuration and state, in memory. On disk it is a ZIP archive: {@value #INDEX} lists the places with their
+ * items, and the entry {@code 0/a/b} has the content of {@code a/b} in the first place. Immutable.
+ *
+ * @param leftOut links and special files, which are not copied
+ */
+public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
+    /** Limit for all files together. A state directory with 100,000 bans has about 10 MB. */
+    static final int MAX_BYTES = 64 << 20;
+
+    /** The beginning of the names that a restoration gives to what it keeps or has not finished. */
+    static final String KEPT = ".before-restore-";
+
+    private static final String INDEX = "scrimp-backup.json";
+    private static final int FORMAT = 1;
+
+    /** How often a directory is read before it counts as one that never rests. */
+    private static final int ATTEMPTS = 20;
+
+    /**
+     * A directory with all that is in it, or a single file.
+     *
+     * @param path absolute
+     * @param usual whether it is the default state directory, which another machine may have elsewhere
+     * @param items the place itself first, and each directory before what it contains
+     */
+    public record Place(Path path, boolean usual, List<Item> items) {
+        public long files() {
+            return items.stream().filter(item -> item.content() != null).count();
+        }
+    }
+
+    /**
+     * @param name relative to its place; empty for the place itself
+     * @param permissions such as {@code rw-r-----}
+     * @param content null for a directory
+     */
+    public record Item(
+            String name,
+            String owner,
+            String group,
+            String permissions,
+            FileTime modified,
+            @Nullable ByteBuffer content) {}
+
+    /** Opens a file below a directory, and follows no link on the way there. */
+    @FunctionalInterface
+    public interface Opener {
+        FileChannel open(Path root, Path file) throws IOException;
+    }
+
+    /**
+     * Copies files while processes may be using them. Each place is copied as it was at one moment.
+     *
+     * @param paths directories and files that exist; one that lies in another is taken once
+     * @param usual the default state directory
+     * @param archive is not copied if it lies there
+     */
+    public static Backup take(Collection<Path> paths, Path usual, Path archive, Opener opener) throws IOException {
+        SortedSet<Path> absolute = new TreeSet<>();
+        paths.forEach(path -> absolute.add(path.toAbsolutePath().normalize()));
+        List<Place> places = new ArrayList<>();
+        SortedSet<Path> leftOut = new TreeSet<>();
+        for (Path path : absolute) {
+            if (places.stream().noneMatch(outer -> path.startsWith(outer.path()))) {
+                List<Item> items = copy(
+                        checked(path).toRealPath(), archive.toAbsolutePath().normalize(), leftOut, opener);
+                places.add(new Place(path, path.equals(usual.toAbsolutePath().normalize()), items));
+            }
+        }
+        return new Backup(Instant.now(), List.copyOf(places), List.copyOf(leftOut));
+    }
+
+    /** Refuses a path with a link by which a user could lead root to files that are not theirs. */
+    static Path checked(Path path) throws IOException {
+        Set<String> trusted = Set.copyOf(List.of("root", System.getProperty("user.name")));
+        for (Path part = path; part != null; part = part.getParent()) {
+            if (Files.isSymbolicLink(part)) {
+                UserPrincipal maker = Files.getOwner(part, LinkOption.NOFOLLOW_LINKS);
+                if (!trusted.contains(maker.getName()) && !maker.equals(Files.getOwner(part))) {
+                    throw new FileSystemException(
+                            part.toString(),
+                            null,
+                            "is a link of " + maker.getName()
+                                    + " to the files of another user; remove it, or make it as root");
+                }
+            }
+        }
+        return path;
+    }
+
+    private static List<Item> copy(Path root, Path archive, Set<Path> leftOut, Opener opener) throws IOException {
+        List<Item> before = List.of();
+        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+            List<Item> now = new ArrayList<>();
+            try {
+                collect(root, root, archive, now, leftOut, opener);
+            } catch (NoSuchFileException renamed) {
+                continue;
+            }
+            if (now.equals(before)) {
+                return now;
+            }
+            before = now;
+        }
+        throw new FileSystemException(root.toString(), null, "its files change all the time; try again later");
+    }
+
+    private static void collect(Path root, Path path, Path archive, List<Item> into, Set<Path> leftOut, Opener opener)
+            throws IOException {
+        String name = root.relativize(path).toString();
+        if (path.equals(archive) || isOfRunningProcess(name)) {
+            return;
+        }
+        // The user of a service can put links here, and root must not follow them.
+        PosixFileAttributes about = Files.readAttributes(path, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+        if (!about.isDirectory() && !about.isRegularFile()) {
+            leftOut.add(path);
+            return;
+        }
+        ByteBuffer content = null;
+        if (about.isRegularFile()) {
+            // A directory on the way may have become a link by now.
+            Path top = path.equals(root) ? Objects.requireNonNull(root.getParent()) : root;
+            try (InputStream in = Channels.newInputStream(opener.open(top, path))) {
+                content = readWithin(in, into, root);
+            }
+        }
+        into.add(new Item(
+                name,
+                about.owner().getName(),
+                about.group().getName(),
+                PosixFilePermissions.toString(about.permissions()),
+                // That of a directory changes with each file that is left out.
+                content == null ? FileTime.fromMillis(0) : about.lastModifiedTime(),
+                content));
+        if (about.isDirectory()) {
+            try (Stream<Path> children = Files.list(path)) {
+                for (Path child : children.sorted().toList()) {
+                    collect(root, child, archive, into, leftOut, opener);
+                }
+            }
+        }
+    }
+
+    /** Locks, sockets and their descriptions, files that are being written, and what a restoration has kept. */
+    private static boolean isOfRunningProcess(String name) {
+        return name.startsWith(KEPT)
+                || name.matches("handover|admin-[^/]+/(?!token$).*|(.*/)?" + StateDirectory.LOCK_FILE)
+                || name.endsWith(StateDirectory.FRESH);
+    }
+
+    private static ByteBuffer readWithin(InputStream in, List<Item> earlier, Path place) throws IOException {
+        int room = MAX_BYTES;
+        for (Item item : earlier) {
+            room -= item.content() == null ? 0 : item.content().remaining();
+        }
+        byte[] bytes = in.readNBytes(room + 1);
+        if (bytes.length > room) {
+            throw new FileSystemException(
+                    place.toString(), null, "has more than " + (MAX_BYTES >> 20) + " MB; move other files out of it");
+        }
+        return ByteBuffer.wrap(bytes);
+    }
+
+    /** Creates or replaces an archive that only this user can read. It is on disk when this returns. */
+    public void write(Path archive) throws IOException {
+        Path directory = Objects.requireNonNull(archive.toAbsolutePath().getParent());
+        Path fresh = Files.createTempFile(directory, ".scrimp-backup", ".new");
+        try {
+            try (FileChannel file = FileChannel.open(fresh, StandardOpenOption.WRITE);
+                    ZipOutputStream zip = new ZipOutputStream(Channels.newOutputStream(file))) {
+                writeEntries(zip);
+                zip.finish();
+                file.force(true);
+            }
+            Files.move(fresh, archive, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(fresh);
+        }
+    }
+
+    private void writeEntries(ZipOutputStream zip) throws IOException {
+        ObjectNode index =
+                JsonNodeFactory.instance.objectNode().put("format", FORMAT).put("made", made.toString());
+        ArrayNode list = index.putArray("places");
+        for (Place place : places) {
+            String prefix = list.size() + "/";
+            ArrayNode items = list.addObject()
+                    .put("path", place.path().toString())
+                    .put("usual", place.usual())
+                    .putArray("items");
+            for (Item item : place.items()) {
+                ObjectNode entry = items.addObject().put("name", item.name()).put("owner", item.owner());
+                entry.put("group", item.group())
+                        .put("permissions", item.permissions())
+                        .put("modified", item.modified().toMillis());
+                ByteBuffer content = item.content();
+                if (content != null) {
+                    String name = prefix + (item.name().isEmpty() ? place.path().getFileName() : item.name());
+                    entry.put("entry", name);
+                    zip.putNextEntry(new ZipEntry(name));
+                    zip.write(content.array());
+                }
+            }
+        }
+        zip.putNextEntry(new ZipEntry(INDEX));
+        zip.write(index.toPrettyString().getBytes(StandardCharsets.UTF_8));
+    }
+
+    /**
+     * Reads an archive completely.
+     *
+     * @throws IOException also if it is no backup, or damaged
+     */
+    public static Backup read(Path archive) throws IOException {
+        try (ZipFile zip = new ZipFile(archive.toFile())) {
+            JsonNode index = new JsonTrees()
+                    .readTree(content(zip, INDEX, List.of(), archive).array());
+            if (index.path("format").asInt() != FORMAT) {
+                throw new FileSystemException(archive.toString(), null, "is from a newer version; install that one");
+            }
+            List<Place> places = new ArrayList<>();
+            for (JsonNode place : index.path("places")) {
+                places.add(place(zip, place, archive));
+            }
+            return new Backup(Instant.parse(index.path("made").asText()), List.copyOf(places), List.of());
+        } catch (ZipException
+                | EOFException
+                | JsonProcessingException
+                | IllegalArgumentException
+                | DateTimeParseException e) {
+            throw new FileSystemException(archive.toString(), null, "is damaged, or is not from 'scrimp backup'");
+        }
+    }
+
+    private static Place place(ZipFile zip, JsonNode place, Path archive) throws IOException {
+        Path path = Path.of(place.path("path").asText()).normalize();
+        List<Item> items = new ArrayList<>();
+        for (JsonNode item : place.path("items")) {
+            String name = item.path("name").asText();
+            if (name.isEmpty() != items.isEmpty() || !name.matches("(?s)(?!/)(?!(.*/)?\\.\\.(/|$)).*")) {
+                throw new ZipException("a name leads out of its place");
+            }
+            items.add(new Item(
+                    name,
+                    item.path("owner").asText(),
+                    item.path("group").asText(),
+                    PosixFilePermissions.toString(PosixFilePermissions.fromString(
+                            item.path("permissions").asText())),
+                    FileTime.fromMillis(item.path("modified").asLong()),
+                    item.has("entry") ? content(zip, item.path("entry").asText(), items, archive) : null));
+        }
+        if (items.isEmpty() || !path.isAbsolute() || path.getParent() == null) {
+            throw new ZipException("no place");
+        }
+        return new Place(path, place.path("usual").asBoolean(), List.copyOf(items));
+    }
+
+    private static ByteBuffer content(ZipFile zip, String name, List<Item> earlier, Path archive) throws IOException {
+        ZipEntry entry = zip.getEntry(name);
+        if (entry == null) {
+            throw new ZipException("an entry is missing");
+        }
+        // ZipFile itself does not compare the checksum.
+        try (CheckedInputStream in = new CheckedInputStream(zip.getInputStream(entry), new CRC32())) {
+            ByteBuffer content = readWithin(in, earlier, archive);
+            if (in.getChecksum().getValue() != entry.getCrc()) {
+                throw new ZipException("wrong checksum");
+            }
+            return content;
+        }
+    }
+}

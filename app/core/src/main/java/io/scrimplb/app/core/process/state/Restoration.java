@@ -1,0 +1,227 @@
+package io.scrimplb.app.core.process.state;
+
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipalLookupService;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Puts the files of a {@link Backup} back. Everything is written beside the present files before any of them is moved, so a full disk
+ * changes nothing. The present files are kept. Not thread-safe.
+ */
+public final class Restoration {
+    /** How deep in a state directory the locks lie. */
+    private static final int LOCK_DEPTH = 4;
+
+    private static final String UID = "unix:uid";
+    private static final String MODE = "unix:mode";
+    private static final int WRITABLE_BY_OTHERS = 0b000_010_010;
+
+    /**
+     * One place.
+     *
+     * @param target the directory or file on this machine
+     */
+    public record Step(Backup.Place place, Path target) {
+        private boolean isFile() {
+            return place.items().get(0).content() != null;
+        }
+
+        /** Where the moves happen. The target itself may be a mount point, so it stays. */
+        private Path directory() {
+            return isFile() ? Objects.requireNonNull(target.getParent()) : target;
+        }
+    }
+
+    private final List<Step> steps;
+
+    /** @param usual the default state directory of this machine */
+    public Restoration(Backup backup, Path usual) {
+        this.steps = backup.places().stream()
+                .map(place -> new Step(place, place.usual() ? usual.toAbsolutePath() : place.path()))
+                .toList();
+    }
+
+    public List<Step> steps() {
+        return steps;
+    }
+
+    /** A state directory that a running process uses. That process would overwrite what is restored. */
+    public Optional<Path> inUse() throws IOException {
+        for (Step step : steps) {
+            if (Files.isDirectory(step.target()) && hasLock(step.target().toRealPath())) {
+                return Optional.of(step.target());
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static boolean hasLock(Path directory) throws IOException {
+        try (Stream<Path> locks = Files.find(
+                directory,
+                LOCK_DEPTH,
+                (path, about) -> about.isRegularFile() && path.endsWith(StateDirectory.LOCK_FILE))) {
+            for (Path lock : locks.toList()) {
+                try (FileChannel file = FileChannel.open(lock, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
+                    if (file.tryLock() == null) {
+                        return true;
+                    }
+                } catch (OverlappingFileLockException e) {
+                    return true;
+                }
+            }
+            return false;
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+    }
+
+    /** Returns the directories that have the files from before. */
+    public List<Path> run() throws IOException {
+        Map<Step, Path> staged = new IdentityHashMap<>();
+        List<Closeable> taken = new ArrayList<>();
+        try {
+            for (Step step : steps) {
+                Backup.Item top = step.place().items().get(0);
+                boolean existed = Files.exists(Backup.checked(step.target()));
+                String owner = existed ? Files.getOwner(step.target()).getName() : top.owner();
+                Files.createDirectories(step.directory());
+                if (!step.isFile()) {
+                    if (!existed) {
+                        describe(step.target(), top, owner);
+                    }
+                    taken.add(takeOver(step.target()));
+                }
+                Path stage = Files.createTempDirectory(step.directory(), Backup.KEPT);
+                staged.put(step, stage);
+                write(step, stage, owner);
+            }
+            List<Path> kept = new ArrayList<>();
+            for (Step step : steps) {
+                swap(step, Objects.requireNonNull(staged.get(step))).ifPresent(kept::add);
+            }
+            return kept;
+        } finally {
+            try {
+                for (Path stage : staged.values()) {
+                    delete(stage);
+                }
+            } finally {
+                for (int i = taken.size() - 1; i >= 0; i--) {
+                    taken.get(i).close();
+                }
+            }
+        }
+    }
+
+    /**
+     * Lets only root change a directory, until the result is closed. Its owner could otherwise put a link in the place of the files that
+     * are being written, and so have root write anywhere.
+     */
+    private static Closeable takeOver(Path directory) throws IOException {
+        if (!System.getProperty("user.name").equals("root")) {
+            return () -> {};
+        }
+        Object owner = Files.getAttribute(directory, UID);
+        int mode = (Integer) Files.getAttribute(directory, MODE);
+        Files.setAttribute(directory, UID, 0);
+        Files.setAttribute(directory, MODE, mode & ~WRITABLE_BY_OTHERS);
+        return () -> {
+            Files.setAttribute(directory, MODE, mode);
+            Files.setAttribute(directory, UID, owner);
+        };
+    }
+
+    private static void delete(Path directory) throws IOException {
+        try (Stream<Path> rest = Files.walk(directory)) {
+            for (Path path : rest.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(path);
+            }
+        }
+    }
+
+    /** @param owner of the place on this machine, such as the user of the package's service. Gets what belonged to its owner there */
+    private static void write(Step step, Path stage, String owner) throws IOException {
+        Backup.Item top = step.place().items().get(0);
+        for (Backup.Item item : step.place().items()) {
+            ByteBuffer content = item.content();
+            Path path =
+                    stage.resolve(step.isFile() ? String.valueOf(step.target().getFileName()) : item.name());
+            if (content != null) {
+                Files.write(path, content.array(), StandardOpenOption.CREATE_NEW, StandardOpenOption.SYNC);
+                Files.setLastModifiedTime(path, item.modified());
+            } else if (item.name().isEmpty()) {
+                continue;
+            } else {
+                Files.createDirectory(path);
+            }
+            describe(path, item, item.owner().equals(top.owner()) ? owner : item.owner());
+        }
+    }
+
+    private static void describe(Path path, Backup.Item item, String owner) throws IOException {
+        PosixFileAttributeView view = Files.getFileAttributeView(path, PosixFileAttributeView.class);
+        UserPrincipalLookupService names = path.getFileSystem().getUserPrincipalLookupService();
+        Set<PosixFilePermission> permissions = PosixFilePermissions.fromString(item.permissions());
+        try {
+            view.setGroup(names.lookupPrincipalByGroupName(item.group()));
+        } catch (IOException noSuchGroup) {
+            // Another group must not get its rights.
+            permissions.removeIf(one -> one.name().startsWith("GROUP"));
+        }
+        view.setPermissions(permissions);
+        try {
+            view.setOwner(names.lookupPrincipalByName(owner));
+        } catch (IOException notRoot) {
+            LoggerFactory.getLogger(Restoration.class)
+                    .debug("{} does not go to {}: {}", path, owner, IoErrorText.text(notRoot));
+        }
+    }
+
+    private static Optional<Path> swap(Step step, Path stage) throws IOException {
+        List<Path> present = list(step.directory()).stream()
+                .filter(path -> !String.valueOf(path.getFileName()).startsWith(Backup.KEPT))
+                .filter(path -> !step.isFile() || path.equals(step.target()))
+                .toList();
+        Optional<Path> kept = Optional.empty();
+        if (!present.isEmpty()) {
+            kept = Optional.of(Files.createTempDirectory(step.directory(), Backup.KEPT));
+            move(present, kept.get());
+        }
+        move(list(stage), step.directory());
+        return kept;
+    }
+
+    private static void move(List<Path> paths, Path to) throws IOException {
+        for (Path path : paths) {
+            Files.move(path, to.resolve(path.getFileName()));
+        }
+    }
+
+    private static List<Path> list(Path directory) throws IOException {
+        try (Stream<Path> paths = Files.list(directory)) {
+            return paths.toList();
+        }
+    }
+}

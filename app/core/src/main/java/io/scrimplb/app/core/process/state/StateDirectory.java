@@ -1,0 +1,295 @@
+package io.scrimplb.app.core.process.state;
+
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A directory for state that is kept over restarts. Its permissions are 0700, even if it existed before, and those of
+ * its files 0600. A file is always replaced as a whole: after a crash or a power failure, either the old or the new
+ * content is there. Thread-safe as long as no two threads write the same file.
+ */
+public final class StateDirectory {
+
+    /** The environment variable in which systemd names the directory. */
+    public static final String VARIABLE = "STATE_DIRECTORY";
+    /** Largest file that is read. The files of this program have some thousand bytes. */
+    private static final long MAX_BYTES = 4L << 20;
+
+    static final String FRESH = ".new";
+    private static final String UNREADABLE = ".unreadable";
+    private static final Set<StandardOpenOption> CREATE =
+            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+
+    private static final Logger LOG = LoggerFactory.getLogger(StateDirectory.class);
+    static final String LOCK_FILE = "lock";
+    private static final String DIRECTORY = "rwx------";
+    private static final String FILE = "rw-------";
+
+    private final Path directory;
+    /** Null if several processes may write here. */
+    private final @Nullable Lock lock;
+
+    /** @param directory created with the first file */
+    public StateDirectory(Path directory) {
+        this(directory, null);
+    }
+
+    private StateDirectory(Path directory, @Nullable Lock lock) {
+        this.directory = directory;
+        this.lock = lock;
+    }
+
+    /** The same directory, but only one process at a time can write there and below it. Others can read. */
+    public StateDirectory forThisProcessAlone() {
+        return new StateDirectory(directory, new Lock(directory.resolve(LOCK_FILE)));
+    }
+
+    public Path path() {
+        return directory;
+    }
+
+    public StateDirectory below(String name) {
+        return new StateDirectory(directory.resolve(name), lock);
+    }
+
+    /**
+     * The default directory: the one that systemd gives, else the system's if it can be written, else the user's.
+     *
+     * @param environment of the process; {@code STATE_DIRECTORY} comes from systemd and may contain several paths with
+     *     colons between
+     * @param systems directory of the system
+     */
+    public static Path usual(Map<String, String> environment, Path systems) {
+        String managed = environment.getOrDefault(VARIABLE, "");
+        if (!managed.isBlank()) {
+            int colon = managed.indexOf(':');
+            return Path.of(colon < 0 ? managed : managed.substring(0, colon));
+        }
+        if (Files.isWritable(systems) || (!Files.exists(systems) && parentWritable(systems))) {
+            return systems;
+        }
+        String home = environment.getOrDefault("XDG_STATE_HOME", "");
+        if (!home.isBlank()) {
+            return Path.of(home, "scrimplb");
+        }
+        return Path.of(environment.getOrDefault("HOME", "."), ".local", "state", "scrimplb");
+    }
+
+    /** The default directory of this process. */
+    public static Path usual() {
+        return usual(System.getenv(), Path.of("/var/lib/scrimplb"));
+    }
+
+    private static boolean parentWritable(Path path) {
+        Path parent = path.getParent();
+        return parent != null && Files.isWritable(parent);
+    }
+
+    /** The text of a file; empty if it does not exist. */
+    public Optional<String> read(String name) throws IOException {
+        Path file = directory.resolve(name);
+        try {
+            if (Files.size(file) > MAX_BYTES) {
+                throw new FileSystemException(file.toString(), null, "too large");
+            }
+            return Optional.of(Files.readString(file));
+        } catch (NoSuchFileException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Names of all files with this ending, sorted. */
+    public List<String> names(String ending) throws IOException {
+        List<String> names = new ArrayList<>();
+        try (Stream<Path> files = Files.list(directory)) {
+            files.map(file -> String.valueOf(file.getFileName()))
+                    .filter(name -> name.endsWith(ending))
+                    .sorted()
+                    .forEach(names::add);
+        } catch (NoSuchFileException e) {
+            return List.of();
+        }
+        return names;
+    }
+
+    /** Creates or replaces a file. It is on disk when this returns. */
+    public void write(String name, String text) throws IOException {
+        make();
+        Path file = directory.resolve(name);
+        Path fresh = directory.resolve(name + FRESH);
+        // A file left by a crash may have other permissions.
+        Files.deleteIfExists(fresh);
+        boolean done = false;
+        try (FileChannel out = FileChannel.open(fresh, CREATE, permissions(fresh, FILE))) {
+            ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
+            while (bytes.hasRemaining()) {
+                out.write(bytes);
+            }
+            out.force(true);
+            done = true;
+        } finally {
+            if (!done) {
+                Files.deleteIfExists(fresh);
+            }
+        }
+        Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        syncNames();
+    }
+
+    /** Without this, a power failure can bring back the old file. */
+    private void syncNames() {
+        try (FileChannel names = FileChannel.open(directory, StandardOpenOption.READ)) {
+            names.force(true);
+        } catch (IOException e) {
+            LOG.debug("the names in {} cannot be synced: {}", directory, IoErrorText.text(e));
+        }
+    }
+
+    /**
+     * Renames a file that cannot be used, so that it is not overwritten. The new name is always a free one.
+     *
+     * @return its new path
+     */
+    public Path setAside(String name) throws IOException {
+        make();
+        Path aside = directory.resolve(name + UNREADABLE);
+        for (int number = 2; Files.exists(aside); number++) {
+            aside = directory.resolve(name + UNREADABLE + "-" + number);
+        }
+        return Files.move(directory.resolve(name), aside);
+    }
+
+    public void delete(String name) throws IOException {
+        make();
+        Files.deleteIfExists(directory.resolve(name));
+    }
+
+    /**
+     * Creates the directory, and locks it if it is for one process only.
+     *
+     * @throws IOException if another process has locked it, or it cannot be created
+     */
+    public void hold() throws IOException {
+        make();
+    }
+
+    /** Releases the lock, so that another process can write. */
+    public void close() {
+        if (lock != null) {
+            lock.release();
+        }
+    }
+
+    private void make() throws IOException {
+        if (!Files.isDirectory(directory)) {
+            Files.createDirectories(directory, permissions(directory, DIRECTORY));
+        } else if (isPosix(directory)
+                && !PosixFilePermissions.toString(Files.getPosixFilePermissions(directory))
+                        .equals(DIRECTORY)) {
+            restrict(directory);
+        }
+        if (lock != null) {
+            lock.hold();
+        }
+    }
+
+    /** Fails if the directory belongs to another user. The files in it are protected all the same. */
+    private static void restrict(Path directory) {
+        try {
+            Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString(DIRECTORY));
+        } catch (IOException e) {
+            LOG.debug("the permissions of {} cannot be changed: {}", directory, IoErrorText.text(e));
+        }
+    }
+
+    /** Empty on file systems without POSIX permissions. */
+    private static FileAttribute<?>[] permissions(Path of, String text) {
+        return isPosix(of)
+                ? new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(text))}
+                : new FileAttribute<?>[0];
+    }
+
+    private static boolean isPosix(Path path) {
+        return path.getFileSystem().supportedFileAttributeViews().contains("posix");
+    }
+
+    /**
+     * Lets only one process write below a directory, because two would remove each other's half-written files. Once locked,
+     * it stays so until {@link #release} or the end of the process. Thread-safe.
+     */
+    private static final class Lock {
+        private final Path file;
+        private @Nullable FileChannel held;
+
+        /** @param file created at the first {@link #hold}; always empty */
+        Lock(Path file) {
+            this.file = file;
+        }
+
+        /**
+         * Takes the lock unless this process has it.
+         *
+         * @throws IOException if another process has it, or the file cannot be created
+         */
+        synchronized void hold() throws IOException {
+            if (held != null) {
+                return;
+            }
+            FileChannel opened = FileChannel.open(
+                    file, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE), permissions(file, FILE));
+            if (!lock(opened)) {
+                opened.close();
+                throw new FileSystemException(
+                        file.toString(), null, "another process uses this directory; give each its own");
+            }
+            held = opened;
+        }
+
+        private boolean lock(FileChannel opened) {
+            try {
+                return opened.tryLock() != null;
+            } catch (OverlappingFileLockException e) {
+                return false;
+            } catch (IOException e) {
+                // Some network file systems have no locks.
+                LOG.warn(
+                        "{} cannot be locked; make sure that no other process uses this directory: {}",
+                        file,
+                        IoErrorText.text(e));
+                return true;
+            }
+        }
+
+        synchronized void release() {
+            try {
+                if (held != null) {
+                    held.close();
+                }
+            } catch (IOException e) {
+                LOG.debug("{} was not closed: {}", file, IoErrorText.text(e));
+            }
+            held = null;
+        }
+    }
+}

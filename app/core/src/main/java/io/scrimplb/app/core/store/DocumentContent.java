@@ -1,0 +1,81 @@
+package io.scrimplb.app.core.store;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.seed.io.JsonErrorText;
+import io.scrimplb.seed.io.JsonLimits;
+import java.nio.charset.StandardCharsets;
+
+/** Reads and writes the JSON of documents. Numbers keep their digits. Thread-safe. */
+public final class DocumentContent {
+    /**
+     * Characters of a document without white space. A document is sent in one message of 65,536 characters, and becomes at most twice as
+     * long there.
+     */
+    public static final int MAX_CHARS = 24 * 1024;
+
+    /** Limits the recursion. */
+    private static final int MAX_DEPTH = 50;
+
+    private static final JsonMapper MAPPER = JsonMapper.builder(JsonFactory.builder()
+                    .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+                    // The factory would keep the keys of all documents, even refused ones.
+                    .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+                    .streamReadConstraints(JsonLimits.tokens(JsonLimits.SETTINGS_TOKENS)
+                            .maxNestingDepth(MAX_DEPTH)
+                            .build())
+                    .build())
+            .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+            .nodeFactory(JsonNodeFactory.withExactBigDecimals(true))
+            .build();
+
+    private DocumentContent() {}
+
+    /**
+     * Reads a JSON object.
+     *
+     * @throws IllegalArgumentException with one line for people if it is not one
+     */
+    public static ObjectNode read(String text) {
+        try {
+            JsonNode json = MAPPER.readTree(text);
+            if (json instanceof ObjectNode object) {
+                return object;
+            }
+            throw new IllegalArgumentException("a document is a JSON object, in braces");
+        } catch (JsonProcessingException e) {
+            throw new IllegalArgumentException("this is not valid JSON: " + place(e) + JsonErrorText.text(e), e);
+        }
+    }
+
+    private static String place(JsonProcessingException fault) {
+        return fault.getLocation() == null
+                ? ""
+                : fault.getLocation().getLineNr() + ":" + fault.getLocation().getColumnNr() + ": ";
+    }
+
+    /**
+     * The same JSON object without white space.
+     *
+     * @throws IllegalArgumentException with one line for people if it is not one, or too long
+     */
+    public static String compact(String text) {
+        String compact = read(text).toString();
+        if (compact.length() > MAX_CHARS) {
+            throw new IllegalArgumentException("the document has " + compact.length()
+                    + " characters without white space; " + MAX_CHARS + " are allowed");
+        }
+        if (!StandardCharsets.UTF_8.newEncoder().canEncode(compact)) {
+            // JSON allows it, but no file or message can have it.
+            throw new IllegalArgumentException("a text of the document has half a character, such as \\ud83d alone");
+        }
+        return compact;
+    }
+}

@@ -1,0 +1,355 @@
+package io.scrimplb.app.core.store.credentials;
+
+
+import io.scrimplb.app.core.config.ClusterConfig;
+import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.core.config.TokenFlags;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.ApiToken;
+import io.scrimplb.app.core.admin.ApiTokenKey;
+import io.scrimplb.app.core.admin.ApiTokens;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.peers.Replication;
+import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.store.credentials.CredentialTable.Change;
+import io.scrimplb.app.core.store.credentials.IssuedCredential.Kind;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.CredentialRef;
+import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.Membership;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.membership.trust.Grant;
+import io.scrimplb.membership.trust.Invitation;
+import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.seed.Seed;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What operators do with credentials at a load balancer: invite, revoke, and rotate the secret. It also answers machines that
+ * enroll, and says whose saved routes and leases still count. Thread-safe.
+ */
+public final class AccessControl implements Feature, ApiTokens {
+    /** How long a backend with the secret that is connected during a rotation may fetch the new one. */
+    static final Duration FETCH_TIME = Duration.ofMinutes(10);
+
+    private static final String REVOKED =
+            "this load balancer was revoked; stop it, or run 'scrimp invite --role lb' on another one";
+    private static final int FORGET_SECONDS = 60;
+    private static final Logger log = LoggerFactory.getLogger(AccessControl.class);
+
+    /** A request cannot be carried out. The message is one line for the operator. */
+    public static final class RefusedException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        RefusedException(String message) {
+            super(message);
+        }
+    }
+
+    /** The result of a change, and who has it on disk. */
+    public record Stored<T>(T result, Replication replication) {}
+
+    /** @param rotated whether it had the secret, which is a new one now */
+    public record Revoked(String what, boolean rotated) {}
+
+    private final CredentialStore store;
+    private final CredentialTable table;
+    private final CredentialDirectory directory;
+    private final ClusterIdentity identity;
+    private final Roster roster;
+    private final Supplier<Membership> cluster;
+
+    /** @param cluster not called before the start */
+    public AccessControl(CredentialStore store, ClusterIdentity identity, Roster roster, Supplier<Membership> cluster) {
+        this.store = store;
+        this.table = store.table();
+        this.directory = new CredentialDirectory(store, identity, cluster);
+        this.identity = identity;
+        this.roster = roster;
+        this.cluster = cluster;
+    }
+
+    @Override
+    public void open(FeatureContext context) {
+        identity.credentials().ifPresent(own -> own.revocations(table::isRevoked));
+        context.addProblems(() -> isRevoked() ? List.of(new Problem("credential", REVOKED)) : List.of());
+    }
+
+    private boolean isRevoked() {
+        return table.isRevoked(identity.machineId());
+    }
+
+    @Override
+    public void start() {
+        if (isRevoked()) {
+            log.warn(REVOKED);
+            return;
+        }
+        cluster.get().trust().ifPresent(port -> {
+            var enrollments = new EnrollmentService(
+                    store, identity::secrets, identity.original().name());
+            // One that is revoked must not lead returning machines away from the cluster.
+            port.acceptEnrollments((applicant, request) ->
+                    isRevoked() ? new CompletableFuture<>() : enrollments.answer(applicant, request));
+            store.acceptOnlyFrom(directory::isCurrent);
+            var unused = record(line(
+                    identity.machineId(),
+                    Kind.MACHINE,
+                    identity.name(),
+                    IssuedCredential.LOAD_BALANCER,
+                    Claims.UNLIMITED,
+                    Optional.empty()));
+        });
+    }
+
+    /** @param rules as {@link ConsoleConfig#sessionTime}, by the present configuration; must not block */
+    public ConsoleSessions sessions(Function<String, Optional<Duration>> rules) {
+        directory.useRules(rules);
+        return new ConsoleSessions(store, this);
+    }
+
+    public CredentialDirectory directory() {
+        return directory;
+    }
+
+    /**
+     * Whether a credential is still good for what was announced with it. What holders of the secret have announced outlives a change of
+     * the secret by hand. Does not block.
+     */
+    public boolean admits(MemberFacts facts) {
+        CredentialRef credential = facts.credential();
+        return credential.equals(CredentialRef.NONE)
+                || (facts.claims().unlimited() ? directory.admitsHolder(credential) : directory.isValid(credential));
+    }
+
+    /**
+     * Makes an invitation.
+     *
+     * @param name for the machine; empty for its host name
+     * @param hosts addresses of load balancers, in place of those that they advertise
+     */
+    public CompletableFuture<Stored<Invitation>> invite(
+            String name, Role role, Claims claims, Duration ttl, List<Seed> hosts) {
+        return store.update(() -> {
+            TokenFlags.checkName(name);
+            if (role == Role.BACKEND) {
+                // Fails now if the limits do not fit into a certificate.
+                var unused = JoinToken.create(secret(), role, claims, store.now());
+            }
+            Invitation invitation = Invitation.create(secret(), hosts.isEmpty() ? advertised() : hosts);
+            Claims limits = role == Role.BACKEND ? claims : Claims.UNLIMITED;
+            var line = line(
+                    invitation.id(),
+                    Kind.INVITATION,
+                    name,
+                    IssuedCredential.label(role),
+                    limits,
+                    Optional.of(store.now().plus(ttl)));
+            return write(line).thenApply(replication -> new Stored<>(invitation, replication));
+        });
+    }
+
+    /** For a machine that the orchestrator starts: an invitation for a load balancer, else a join token. Empty in an open cluster. Blocks. */
+    public Optional<String> issue(String machine, Role role, Claims claims, Duration ttl) {
+        return identity.secret().map(secret -> {
+            if (role == Role.LOAD_BALANCER) {
+                return invite(machine, role, claims, ttl, List.of())
+                        .join()
+                        .result()
+                        .reveal();
+            }
+            JoinToken token = JoinToken.create(secret, role, claims, store.now().plus(ttl));
+            var unused = register(token, "");
+            return token.reveal();
+        });
+    }
+
+    /** This load balancer first. */
+    private List<Seed> advertised() {
+        ClusterView view = cluster.get().view();
+        return Stream.concat(Stream.of(view.self()), view.members().stream())
+                .filter(member -> member.role() == Role.LOAD_BALANCER)
+                .map(member -> Seed.parse(AddressText.of(member.address()), Seed.DEFAULT_PORT))
+                .distinct()
+                .toList();
+    }
+
+    /** Puts a token on the list, so that operators see it, and it outlives a rotation. Empty if it is listed already. */
+    public CompletableFuture<Optional<Replication>> register(JoinToken token, String name) {
+        TokenFlags.checkName(name);
+        Grant grant = token.grant();
+        return register(
+                token.credential(),
+                Kind.JOIN_TOKEN,
+                name,
+                IssuedCredential.BACKEND,
+                grant.claims(),
+                grant.joinsUntil());
+    }
+
+    /** The same for a token of the admin API. */
+    public CompletableFuture<Optional<Replication>> register(ApiTokens.Signed signed) {
+        ApiToken token = signed.token();
+        if (token.isOfSession()) {
+            throw new IllegalArgumentException("that is the token of a session, which is listed while it lasts");
+        }
+        return register(
+                signed.credential(),
+                Kind.API_TOKEN,
+                token.name(),
+                token.access().role(),
+                token.claims(),
+                Optional.of(token.expires()));
+    }
+
+    private CompletableFuture<Optional<Replication>> register(
+            CredentialRef token, Kind kind, String name, String role, Claims claims, Optional<Instant> expires) {
+        return CredentialDirectory.isOf(identity.secret().stream().toList(), token.authority())
+                ? record(line(token.id(), kind, name, role, claims, expires))
+                : CompletableFuture.failedFuture(
+                        new RefusedException("the token is not signed with the present secret of this cluster"));
+    }
+
+    @Override
+    public List<ApiTokenKey> keys() {
+        return identity.apiTokenKeys();
+    }
+
+    /** Lists a token at its first use. */
+    @Override
+    public Optional<Access> access(Signed signed) {
+        if (signed.token().isOfSession()) {
+            return table.find(signed.credential().id())
+                    .filter(directory::isLive)
+                    .map(line -> signed.token().access());
+        }
+        if (!directory.isValid(signed.credential())) {
+            return Optional.empty();
+        }
+        var unused = register(signed);
+        return Optional.of(signed.token().access());
+    }
+
+    private CompletableFuture<Optional<Replication>> record(IssuedCredential line) {
+        CompletableFuture<Optional<Replication>> listed = CompletableFuture.completedFuture(Optional.empty());
+        return table.find(line.id()).isPresent()
+                ? listed
+                : store.update(() ->
+                        table.find(line.id()).isPresent() ? listed : write(line).thenApply(Optional::of));
+    }
+
+    private CompletableFuture<Replication> write(IssuedCredential line) {
+        if (table.isFull()) {
+            throw new RefusedException(
+                    "the list has " + CredentialTable.MAX_ENTRIES
+                            + " invitations, tokens and machines; wait until some have expired, and use one token for many machines");
+        }
+        return store.write(Change.of(line));
+    }
+
+    private IssuedCredential line(
+            String id, Kind kind, String name, String role, Claims claims, Optional<Instant> expires) {
+        return new IssuedCredential(id, kind, name, role, claims, secret().fingerprint(), "", store.now(), expires);
+    }
+
+    ClusterSecret secret() {
+        if (isRevoked()) {
+            throw new RefusedException(REVOKED);
+        }
+        return identity.secret().orElseThrow(() -> new RefusedException(ClusterConfig.OPEN_WARNING));
+    }
+
+    /**
+     * Revokes a machine, an invitation or a token. If it has the secret, that is rotated.
+     *
+     * @param name its name, or the first {@value CredentialDirectory#SHORT_ID} or more digits of its id
+     */
+    public CompletableFuture<Stored<Revoked>> revoke(String name) {
+        return store.update(() -> {
+            var unused = secret();
+            List<MemberListing> members = directory.members();
+            String id = directory.idOf(name, members);
+            List<MemberListing> users =
+                    members.stream().filter(one -> one.credential().equals(id)).toList();
+            if (id.equals(identity.machineId())) {
+                throw new RefusedException(
+                        name + " is this load balancer, or a backend beside it; revoke it at another load balancer");
+            }
+            Set<InetAddress> hosts = users.stream()
+                    .flatMap(one -> one.present().stream())
+                    .map(member -> member.address().getAddress())
+                    .collect(Collectors.toSet());
+            String what = users.isEmpty()
+                    ? name
+                    : users.stream().map(MemberListing::name).distinct().collect(Collectors.joining(", "))
+                            + (users.get(0).joinedBy().equals("token")
+                                    ? " and the token " + id.substring(0, CredentialDirectory.SHORT_ID)
+                                    : "");
+            boolean rotates = users.stream().anyMatch(MemberListing::holdsSecret);
+            log.info("revoking {}", what);
+            users.stream()
+                    .filter(one -> one.role().equals(IssuedCredential.LOAD_BALANCER))
+                    .forEach(one -> forget(
+                            one.present()
+                                    .map(member -> AddressText.of(member.address()))
+                                    .orElse(one.name()),
+                            FORGET_SECONDS));
+            return (rotates ? rotateWithout(Set.of(id), hosts) : store.write(new Change(List.of(), Set.of(id))))
+                    .thenApply(replication -> new Stored<>(new Revoked(what, rotates), replication));
+        });
+    }
+
+    /** A revoked load balancer must not count for a majority. It can be forgotten only once it has left the view. */
+    private void forget(String loadBalancer, int seconds) {
+        if (!roster.forget(loadBalancer) && seconds > 0) {
+            store.worker().after(Duration.ofSeconds(1), () -> forget(loadBalancer, seconds - 1));
+        }
+    }
+
+    /** Changes to a new secret. The other members notice it and fetch it; {@link CredentialDirectory#members} tells who has. */
+    public CompletableFuture<Replication> rotate() {
+        return store.update(() -> rotateWithout(Set.of(), Set.of()));
+    }
+
+    /**
+     * Lists the backends that may fetch the new secret. One that has the old secret and is not connected now could be anybody. It does not
+     * wait for the other load balancers first, since a revoked one could use that time.
+     *
+     * @param hosts of what is revoked; no other process there gets the secret
+     */
+    private CompletableFuture<Replication> rotateWithout(Set<String> revoked, Set<InetAddress> hosts)
+            throws IOException {
+        var unused = secret();
+        Optional<Instant> end = Optional.of(store.now().plus(FETCH_TIME));
+        List<IssuedCredential> processes = directory.members().stream()
+                .filter(one -> one.holdsSecret() && one.role().equals(IssuedCredential.BACKEND))
+                .filter(one -> one.present()
+                        .filter(member -> !hosts.contains(member.address().getAddress()))
+                        .isPresent())
+                .map(one -> line(one.credential(), Kind.PROCESS, one.name(), one.role(), one.claims(), end))
+                .toList();
+        CompletableFuture<Replication> stored = store.write(new Change(processes, revoked));
+        identity.rotate();
+        log.info("the cluster has a new secret");
+        return stored;
+    }
+}

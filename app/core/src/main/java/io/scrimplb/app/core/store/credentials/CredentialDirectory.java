@@ -1,0 +1,252 @@
+package io.scrimplb.app.core.store.credentials;
+
+import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.cluster.Enrollment;
+import io.scrimplb.app.core.store.credentials.AccessControl.RefusedException;
+import io.scrimplb.app.core.store.credentials.IssuedCredential.Kind;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.CredentialRef;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Membership;
+import io.scrimplb.membership.TrustPort;
+import io.scrimplb.membership.trust.ClusterSecret;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Who may get into the cluster now: the list of credentials, joined with what the members have proved. Thread-safe; nothing blocks. */
+public final class CredentialDirectory {
+    /** Digits of an id that commands show and take. */
+    public static final int SHORT_ID = 8;
+
+    private final CredentialStore store;
+    private final CredentialTable table;
+    private final ClusterIdentity identity;
+    private final Supplier<Membership> cluster;
+
+    /** How long the sessions of a rule last; empty if there is no such rule. */
+    private volatile Function<String, Optional<Duration>> rules = rule -> Optional.empty();
+
+    CredentialDirectory(CredentialStore store, ClusterIdentity identity, Supplier<Membership> cluster) {
+        this.store = store;
+        this.table = store.table();
+        this.identity = identity;
+        this.cluster = cluster;
+    }
+
+    /** Whether a token is not revoked, and its secret is accepted or was rotated while the token was listed. */
+    boolean isValid(CredentialRef credential) {
+        return !table.isRevoked(credential.id())
+                && (isOf(identity.accepted(), credential.authority())
+                        || (isOf(identity.secrets(), credential.authority()) && table.lists(credential.id())));
+    }
+
+    void useRules(Function<String, Optional<Duration>> present) {
+        rules = present;
+    }
+
+    /** How long the sessions of a rule last; empty if the configuration does not have it. */
+    Optional<Duration> sessionTime(String rule) {
+        return rule.isEmpty() ? Optional.of(ConsoleConfig.SESSION_TIME) : rules.apply(rule);
+    }
+
+    /** Whether a line is a ticket that can be used, or a session that goes on. */
+    boolean isLive(IssuedCredential one) {
+        return (one.kind() == Kind.SESSION
+                        || (one.kind() == Kind.TICKET
+                                && table.machinesOf(one.id()).isEmpty()))
+                && !one.isExpired(store.now())
+                && isValid(new CredentialRef(one.id(), one.authority()))
+                && sessionTime(one.rule()).isPresent();
+    }
+
+    static boolean isOf(List<ClusterSecret> secrets, String authority) {
+        return secrets.stream().anyMatch(secret -> secret.fingerprint().equals(authority));
+    }
+
+    private Stream<IssuedCredential> valid() {
+        return table.all().stream().filter(one -> isValid(new CredentialRef(one.credential(), one.authority())));
+    }
+
+    /** The invitations and tickets that can still be used, the sessions, and the tokens that are valid or with which machines have enrolled. The oldest first. */
+    public List<IssuedCredential> tokens() {
+        Instant now = store.now();
+        return valid().filter(one -> switch (one.kind()) {
+                    case INVITATION ->
+                        !one.isExpired(now) && table.machinesOf(one.id()).isEmpty();
+                    case JOIN_TOKEN ->
+                        !one.isExpired(now) || !table.machinesOf(one.id()).isEmpty();
+                    case API_TOKEN -> !one.isExpired(now);
+                    case TICKET, SESSION -> isLive(one);
+                    default -> false;
+                })
+                .toList();
+    }
+
+    /** The credentials with which a tenant can offer applications now: tokens, unused invitations, and machines that may return. */
+    List<IssuedCredential> ofTenants() {
+        Instant now = store.now();
+        return valid().filter(one -> !one.claims().isOperator() && !one.isExpired(now))
+                .filter(one -> one.kind() != Kind.INVITATION
+                        || table.machinesOf(one.id()).isEmpty())
+                .toList();
+    }
+
+    /** The members of the cluster, and the machines that may return. */
+    public List<MemberListing> members() {
+        Membership joined = cluster.get();
+        ClusterView view = joined.view();
+        List<MemberListing> all = new ArrayList<>();
+        for (Member member : view.members().isEmpty() ? List.of(view.self()) : view.members()) {
+            Optional<TrustPort.Proof> proof = joined.trust()
+                    .flatMap(port -> member.equals(view.self())
+                            ? Optional.of(new TrustPort.Proof(
+                                    new CredentialRef(identity.machineId(), presentAuthority()), Claims.UNLIMITED))
+                            : port.proofOf(member));
+            // One that was just revoked stays in the view for a moment, without a connection.
+            if (proof.isPresent()
+                    ? !table.isRevoked(proof.get().credential().id())
+                    : joined.trust().isEmpty()) {
+                all.add(listing(member, proof));
+            }
+        }
+        Instant now = store.now();
+        List<MemberListing> present = List.copyOf(all);
+        table.all().stream()
+                .filter(one ->
+                        one.isMachine() && one.counts(identity.secrets(), now) && !table.isRevoked(one.credential()))
+                .map(one -> new MemberListing(
+                        one.name(),
+                        one.role(),
+                        one.credential(),
+                        joinedBy(one.credential(), one.claims()),
+                        one.claims(),
+                        Optional.empty(),
+                        false))
+                .filter(away -> present.stream()
+                        .noneMatch(here -> here.credential().equals(away.credential())
+                                && (here.name().equals(away.name())
+                                        || !away.joinedBy().equals("token"))))
+                .distinct()
+                .forEach(all::add);
+        return all;
+    }
+
+    private MemberListing listing(Member member, Optional<TrustPort.Proof> proof) {
+        CredentialRef credential = proof.map(TrustPort.Proof::credential).orElse(CredentialRef.NONE);
+        Claims claims = proof.map(TrustPort.Proof::claims).orElse(Claims.UNLIMITED);
+        // A machine cannot choose another name than the one under which it has enrolled.
+        String name = table.find(credential.id())
+                .filter(one -> one.kind() == Kind.MACHINE && !one.parent().isEmpty())
+                .map(IssuedCredential::name)
+                .orElse(Enrollment.printable(member.name()));
+        return new MemberListing(
+                name,
+                IssuedCredential.label(member.role()),
+                credential.id(),
+                proof.isEmpty() ? "" : joinedBy(credential.id(), claims),
+                claims,
+                Optional.of(member),
+                proof.isEmpty() || credential.authority().equals(presentAuthority()));
+    }
+
+    private String joinedBy(String credential, Claims claims) {
+        Optional<IssuedCredential> machine = table.find(credential).filter(one -> one.kind() == Kind.MACHINE);
+        if (claims.unlimited()) {
+            return machine.filter(one -> !one.parent().isEmpty()).isPresent() ? "invitation" : "secret";
+        }
+        return machine.map(one -> one.role().equals(IssuedCredential.BACKEND) ? "invitation" : "its lb")
+                .orElse("token");
+    }
+
+    private String presentAuthority() {
+        return identity.secret().orElseThrow().fingerprint();
+    }
+
+    /**
+     * The one credential that a name or the beginning of an id stands for. Ids come first, and the names that holders of a token have
+     * chosen last, so that nobody can block their own revocation.
+     */
+    String idOf(String name, List<MemberListing> members) {
+        Map<String, String> byId = new TreeMap<>();
+        Map<String, String> byName = new TreeMap<>();
+        Map<String, String> byChosenName = new TreeMap<>();
+        Predicate<String> isId = id -> name.length() >= SHORT_ID && id.startsWith(name);
+        for (IssuedCredential one : tokens()) {
+            if (isId.test(one.id()) || one.name().equals(name)) {
+                (isId.test(one.id()) ? byId : byName)
+                        .put(one.id(), one.kind() == Kind.INVITATION ? "invitation" : "token");
+            }
+        }
+        for (MemberListing one : members) {
+            if (isId.test(one.credential()) || one.isCalled(name)) {
+                (isId.test(one.credential()) ? byId : one.joinedBy().equals("token") ? byChosenName : byName)
+                        .putIfAbsent(
+                                one.credential(), one.role() + (one.present().isPresent() ? "" : ", away"));
+            }
+        }
+        Map<String, String> found = Stream.of(byId, byName, byChosenName)
+                .filter(tier -> !tier.isEmpty())
+                .findFirst()
+                .orElseThrow(
+                        () -> new RefusedException("no machine, invitation or token is called " + QuotedText.quote(name)
+                                + "; 'scrimp members' and 'scrimp token list' show those that are not revoked"));
+        if (found.size() > 1) {
+            throw new RefusedException(found.size() + " are called " + name + "; revoke one by its id: "
+                    + found.entrySet().stream()
+                            .map(one -> one.getKey().substring(0, SHORT_ID) + " (" + one.getValue() + ")")
+                            .collect(Collectors.joining(", ")));
+        }
+        String id = found.keySet().iterator().next();
+        if (byId.isEmpty()
+                && byName.isEmpty()
+                && members.stream()
+                        .anyMatch(one ->
+                                one.credential().equals(id) && one.present().isPresent() && !one.isCalled(name))) {
+            throw new RefusedException(
+                    name + " has joined with a token that other members use too, and could join with it again;"
+                            + " 'scrimp revoke " + id.substring(0, SHORT_ID) + "' revokes the token and all of them");
+        }
+        return id;
+    }
+
+    /** Whether a member has proved a credential that counts now, and not only one of a retired secret. */
+    boolean isCurrent(Member member) {
+        return cluster.get()
+                .trust()
+                .map(port -> port.proofOf(member)
+                        .map(TrustPort.Proof::credential)
+                        .filter(shown -> !table.isRevoked(shown.id()) && isOf(identity.accepted(), shown.authority()))
+                        .isPresent())
+                .orElse(true);
+    }
+
+    /** Whether what a holder of the secret has announced still counts: unless it is revoked, or was left out of a rotation. */
+    boolean admitsHolder(CredentialRef credential) {
+        boolean rotated =
+                !isOf(identity.accepted(), credential.authority()) && isOf(identity.secrets(), credential.authority());
+        return !table.isRevoked(credential.id())
+                && (!rotated || table.lists(credential.id()) || isConnected(credential.id()));
+    }
+
+    /** A process may stay connected for longer than its line is kept. */
+    private boolean isConnected(String credential) {
+        Membership joined = cluster.get();
+        return joined.view().members().stream()
+                .flatMap(member -> joined.trust().flatMap(port -> port.proofOf(member)).stream())
+                .anyMatch(proof -> proof.credential().id().equals(credential)
+                        && isOf(identity.accepted(), proof.credential().authority()));
+    }
+}

@@ -1,0 +1,125 @@
+package io.scrimplb.app.core.store.credentials;
+
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.cluster.Enrollment;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.membership.TrustPort;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** Lists machines that cannot join, invited ones that stay away, and tokens that end soon. Thread-safe. */
+public final class CredentialProblems implements Feature {
+    /** Longer than a restart of the machine takes. If its applications are missed, that is listed much sooner. */
+    static final Duration AWAY_AFTER = Duration.ofMinutes(2);
+
+    /** The list of credentials changes seldom, so it is read only at every so many checks. */
+    private static final int CHECKS_PER_READING = 5;
+
+    /** A token with a short life is near its end for the last fifth of it. */
+    private static final int NEAR_PART = 5;
+
+    private final CredentialDirectory directory;
+    private final Supplier<Optional<TrustPort>> trust;
+    private final Clock clock;
+    private final Problems away = new Problems();
+    private final Problems ending = new Problems();
+    private int checks;
+
+    /** @param trust empty before the start, and in a cluster without a secret */
+    public CredentialProblems(CredentialDirectory directory, Supplier<Optional<TrustPort>> trust, Clock clock) {
+        this.directory = directory;
+        this.trust = trust;
+        this.clock = clock;
+    }
+
+    @Override
+    public void open(FeatureContext context) {
+        context.addCheck(() -> {
+            if (checks++ % CHECKS_PER_READING == 0 && trust.get().isPresent()) {
+                away.set(away(directory.members(), clock.instant()));
+                ending.set(ending(directory.tokens(), clock.instant()));
+            }
+        });
+        context.addProblems(() -> trust.get().map(TrustPort::lockedOut).orElse(List.of()).stream()
+                .map(CredentialProblems::lockedOut)
+                .toList());
+        context.addProblems(() -> away.get().stream()
+                .filter(one -> one.since().plus(AWAY_AFTER).isBefore(clock.instant()))
+                .toList());
+        context.addProblems(ending);
+    }
+
+    /** The names of the invited machines that are away, and not revoked. */
+    public Set<String> absent() {
+        return away.get().stream().map(one -> one.subject().name()).collect(Collectors.toSet());
+    }
+
+    /** Its subject is the credential, which it has proved. Its name is only what it says. */
+    private static Problem lockedOut(TrustPort.LockedOut machine) {
+        String invite = "run 'scrimp invite' on a load balancer, and there the command that it prints";
+        return new Problem(
+                        subject(machine.credential().id()),
+                        machine.expired()
+                                .map(end -> "its join-token has expired at " + end
+                                        + ": give it a new one from 'scrimp token create', or " + invite)
+                                .orElse("it was revoked, and still tries: stop Scrimp there; if it should return, "
+                                        + invite))
+                .as(machine.expired().isPresent() ? Problem.Severity.ERROR : Problem.Severity.WARNING)
+                .called(
+                        "refused " + machine.address(),
+                        Enrollment.printable(machine.name()) + " at " + machine.address() + " cannot join");
+    }
+
+    private static Subject subject(String credential) {
+        return new Subject("credential", credential.substring(0, CredentialDirectory.SHORT_ID));
+    }
+
+    /** Machines with a join token come and go. */
+    static List<Problem> away(List<MemberListing> members, Instant now) {
+        return members.stream()
+                .filter(one -> one.present().isEmpty()
+                        && one.role().equals(IssuedCredential.BACKEND)
+                        && one.joinedBy().equals("invitation"))
+                .map(one -> new Problem(
+                                new Subject("backend", one.name()),
+                                "it is not in the cluster: check that the machine runs, and start its backend; if it is gone for good, run 'scrimp revoke "
+                                        + one.name() + "'",
+                                now)
+                        .called(Problem.AWAY, one.name() + " is gone"))
+                .toList();
+    }
+
+    /** Machines that have joined outlast their join token, so only tokens of the admin API count. One for a few days is meant to end. */
+    static List<Problem> ending(List<IssuedCredential> tokens, Instant now) {
+        List<Problem> found = new ArrayList<>();
+        for (IssuedCredential token : tokens) {
+            Instant end = token.expires().orElse(Instant.MAX);
+            if (token.kind() != IssuedCredential.Kind.API_TOKEN || end.isAfter(now.plus(ClusterIdentity.NEAR_END))) {
+                continue;
+            }
+            Duration life = Duration.between(token.created(), end);
+            if (life.compareTo(ClusterIdentity.NEAR_END) > 0 && now.isAfter(end.minus(life.dividedBy(NEAR_PART)))) {
+                Subject subject = subject(token.id());
+                found.add(new Problem(
+                                subject,
+                                "it ends at " + end
+                                        + ": give whoever uses it a new one from 'scrimp token create', and run 'scrimp revoke "
+                                        + subject.name() + "'",
+                                now)
+                        .called(Problem.EXPIRY, "The token " + token.name() + " expires soon"));
+            }
+        }
+        return found;
+    }
+}

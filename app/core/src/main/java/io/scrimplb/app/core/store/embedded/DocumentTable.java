@@ -1,0 +1,379 @@
+package io.scrimplb.app.core.store.embedded;
+
+import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.store.Configuration;
+import io.scrimplb.app.core.store.ConfigurationRules;
+import io.scrimplb.app.core.store.Document;
+import io.scrimplb.app.core.store.DocumentKey;
+import io.scrimplb.app.core.store.Edit;
+import io.scrimplb.app.core.store.Provenance;
+import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.app.core.store.StoreException;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The documents of this load balancer, in memory and on disk, and the rules for changing them. {@link #current} and {@link
+ * #history} are thread-safe; everything else is only for the thread of the store.
+ */
+final class DocumentTable {
+    /** Documents that are not deleted. */
+    static final int MAX_DOCUMENTS = 1_000;
+
+    /** Deleted documents whose history is kept, the latest ones. */
+    static final int MAX_DELETED = 1_000;
+
+    /** Problems that a refusal names. It has to fit into a message to another load balancer. */
+    static final int MAX_PROBLEMS = 20;
+
+    private static final String ENDING = ".json";
+    private static final Logger LOG = LoggerFactory.getLogger(DocumentTable.class);
+
+    private final StoreFiles files;
+    private final ConfigurationRules rules;
+    private final NavigableMap<DocumentKey, DocumentHistory> histories = new ConcurrentSkipListMap<>();
+
+    /** Documents whose latest state is not on disk, with the reason. */
+    private final Map<DocumentKey, String> unwritten = new HashMap<>();
+
+    private volatile Configuration current = Configuration.EMPTY;
+
+    private String digest = "";
+    private boolean stale;
+
+    DocumentTable(StoreFiles files, ConfigurationRules rules) {
+        this.files = files;
+        this.rules = rules;
+    }
+
+    /** Reads all documents from disk. */
+    void load() throws IOException {
+        for (String file : files.names()) {
+            key(file).ifPresent(key -> load(file, key));
+        }
+        publish();
+    }
+
+    private void load(String file, DocumentKey key) {
+        RevisionCodec.Read read;
+        try {
+            read = RevisionCodec.read(key, files.read(file).orElse(""));
+        } catch (IOException e) {
+            LOG.error("the file of {} cannot be read: {}", key, IoErrorText.text(e));
+            return;
+        }
+        read.history().ifPresent(history -> histories.put(key, history));
+        if (read.damaged() > 0 || read.history().isEmpty()) {
+            LOG.error(
+                    "the file of {} is damaged; {}, unless another load balancer has the rest; the damaged file is {}",
+                    key,
+                    read.history().isEmpty() ? "nothing of it can be used" : "its newest revision that is left counts",
+                    setAside(file));
+            read.history().ifPresent(this::write);
+        }
+    }
+
+    private String setAside(String file) {
+        try {
+            return "kept as " + files.setAside(file);
+        } catch (IOException e) {
+            return "overwritten by the next change, since it cannot be renamed: " + IoErrorText.text(e);
+        }
+    }
+
+    Configuration current() {
+        return current;
+    }
+
+    Optional<DocumentHistory> history(DocumentKey key) {
+        return Optional.ofNullable(histories.get(key));
+    }
+
+    Iterable<DocumentHistory> all() {
+        return histories.values();
+    }
+
+    /** Equal if two load balancers have the same revisions of the same documents. */
+    String digest() {
+        refresh();
+        return digest;
+    }
+
+    /**
+     * Makes the revision for an edit, but does not add it. An edit that changes nothing gets one too, because it has to outrank earlier
+     * changes that this load balancer does not know yet.
+     *
+     * @return the current revision if the edit only repeats a repetition while no load balancer is away. Otherwise a job that sends the same
+     *     document again and again would push all changes out of the history
+     */
+    Revision prepare(Edit edit, Roster roster) throws StoreException {
+        Optional<DocumentHistory> history = history(edit.key());
+        Optional<Revision> known = history.map(DocumentHistory::current);
+        Optional<String> before = known.flatMap(Revision::content);
+        Optional<String> content = edit.checkedContent(known);
+        if (edit.decides().isEmpty() && known.isEmpty() && content.isEmpty()) {
+            throw new StoreException(StoreException.Kind.CHANGED, "there is no document " + edit.key());
+        }
+        List<Revision> parents = new ArrayList<>();
+        known.ifPresent(parents::add);
+        for (String decided : new TreeSet<>(edit.decides())) {
+            parents.add(history.flatMap(all -> all.head(decided))
+                    .filter(head -> !known.equals(Optional.of(head)))
+                    .orElseThrow(() -> new StoreException(
+                            StoreException.Kind.CHANGED,
+                            edit.key() + " has no conflict " + decided + "; somebody may have decided it")));
+        }
+        List<String> named = edit.patched().isEmpty() && edit.decides().isEmpty() ? List.of("") : edit.patched();
+        var provenance = new Provenance(Provenance.Kind.EDIT, DocumentMerge.unchanged(named, before, content));
+        boolean repeatsAgain = edit.decides().isEmpty()
+                && edit.expected().isEmpty()
+                && content.equals(before)
+                && known.map(Revision::provenance).equals(Optional.of(provenance));
+        if (repeatsAgain && roster.away().isEmpty()) {
+            return known.orElseThrow();
+        }
+        long now =
+                roster.clock().after(history.map(DocumentHistory::latestMillis).orElse(0L));
+        return Revision.of(edit.key(), parents, content, edit.author(), Instant.ofEpochMilli(now), edit.comment())
+                .with(provenance);
+    }
+
+    /**
+     * Adds a revision that has to fit to the current state. It is on disk when this returns. Does nothing if it is known.
+     *
+     * @throws StoreException if it does not fit, is not valid, or cannot be written; then nothing has changed
+     */
+    void commit(Revision revision) throws StoreException {
+        if (knows(revision)) {
+            return;
+        }
+        Optional<DocumentHistory> before = history(revision.key());
+        if (!follows(revision)) {
+            throw before.map(history -> StoreException.changed(history.current()))
+                    .orElseGet(() -> new StoreException(
+                            StoreException.Kind.CHANGED,
+                            "this load balancer does not know " + revision.key() + " yet"));
+        }
+        refresh();
+        checkLimits(revision);
+        checkRules(revision);
+        DocumentHistory after = extended(revision);
+        try {
+            files.write(file(revision.key()), RevisionCodec.write(after));
+        } catch (IOException e) {
+            throw new StoreException(
+                    StoreException.Kind.DISK,
+                    "the change is not saved, because " + files.place() + " cannot be written: " + IoErrorText.text(e));
+        }
+        unwritten.remove(revision.key());
+        histories.put(revision.key(), after);
+        publish();
+    }
+
+    private DocumentHistory extended(Revision revision) {
+        return history(revision.key())
+                .map(history -> history.with(List.of(revision), List.of()))
+                .or(() -> DocumentHistory.of(revision.key(), List.of(revision), List.of()))
+                .orElseThrow();
+    }
+
+    /** Adds a revision that another load balancer has accepted, and that {@link #follows} the current one. As {@link #merge}. */
+    void append(Revision revision) {
+        use(extended(revision));
+    }
+
+    /** Why this load balancer does not count among those that have saved a known revision; empty if it does. */
+    Optional<String> objection(Revision revision) {
+        boolean uncontested = history(revision.key())
+                .filter(history -> history.isUncontested(revision.id()))
+                .isPresent();
+        return writeProblem(revision.key())
+                .map(why -> "cannot write it: " + why)
+                .or(() -> uncontested ? Optional.empty() : Optional.of("has merged it with a concurrent change"));
+    }
+
+    boolean knows(Revision revision) {
+        return history(revision.key())
+                .map(history -> history.knows(revision.id()))
+                .orElse(false);
+    }
+
+    /** Whether a revision replaces the current one, and nothing but conflicts beside it. */
+    boolean follows(Revision revision) {
+        List<String> parents = revision.parents();
+        return history(revision.key())
+                .map(history -> parents.contains(history.current().id())
+                        && parents.stream().allMatch(id -> history.head(id).isPresent()))
+                .orElse(parents.isEmpty());
+    }
+
+    private void checkLimits(Revision revision) throws StoreException {
+        if (revision.content().isPresent() && current.content(revision.key()).isEmpty()) {
+            long documents = current.documents().values().stream()
+                    .filter(document -> document.content().isPresent())
+                    .count();
+            if (documents >= MAX_DOCUMENTS) {
+                throw new StoreException(
+                        StoreException.Kind.LIMIT,
+                        "there are " + documents + " documents, and no more are allowed; delete some first");
+            }
+        }
+    }
+
+    private void checkRules(Revision revision) throws StoreException {
+        List<String> problems;
+        try {
+            problems = rules.newProblems(current, current.with(revision));
+        } catch (RuntimeException e) {
+            LOG.error("{} cannot be checked; please report this", revision.key(), e);
+            throw new StoreException(
+                    StoreException.Kind.INVALID,
+                    revision.key() + " cannot be checked, because the load balancer has a fault; please report this: "
+                            + e);
+        }
+        if (!problems.isEmpty()) {
+            List<String> lines = new ArrayList<>(problems.subList(0, Math.min(MAX_PROBLEMS, problems.size())));
+            if (problems.size() > MAX_PROBLEMS) {
+                lines.add("and " + (problems.size() - MAX_PROBLEMS) + " more problems");
+            }
+            throw new StoreException(StoreException.Kind.INVALID, String.join("\n", lines));
+        }
+    }
+
+    /**
+     * Adds what another load balancer has. It counts even if it cannot be written now. {@link #current} has it after the next {@link
+     * #refresh}, since often many documents come one after the other.
+     *
+     * @return whether anything was new
+     */
+    boolean merge(DocumentHistory other) {
+        DocumentHistory before = histories.get(other.key());
+        DocumentHistory after =
+                before == null ? other : DocumentMerge.of(before, other, merged -> isValid(merged, before, other));
+        if (after != before) {
+            use(after);
+        }
+        return after != before;
+    }
+
+    /** Two valid changes of different keys can contradict each other. The parts of a document that are not valid would have no effect. */
+    private boolean isValid(Revision merged, DocumentHistory one, DocumentHistory other) {
+        List<String> problems = new ArrayList<>(rules.problems(Configuration.EMPTY.with(merged)));
+        if (!problems.isEmpty()) {
+            problems.removeAll(rules.problems(Configuration.EMPTY.with(one.current())));
+            problems.removeAll(rules.problems(Configuration.EMPTY.with(other.current())));
+        }
+        return problems.isEmpty();
+    }
+
+    private void use(DocumentHistory history) {
+        histories.put(history.key(), history);
+        write(history);
+        stale = true;
+    }
+
+    private void write(DocumentHistory history) {
+        try {
+            files.write(file(history.key()), RevisionCodec.write(history));
+            unwritten.remove(history.key());
+        } catch (IOException e) {
+            String why = IoErrorText.text(e);
+            if (!why.equals(unwritten.put(history.key(), why))) {
+                LOG.error("{} is used, but cannot be written to {}: {}", history.key(), files.place(), why);
+            }
+        }
+    }
+
+    /** Tries again to write what could not be written. */
+    void writeAgain() {
+        for (DocumentKey key : List.copyOf(unwritten.keySet())) {
+            history(key).ifPresent(this::write);
+        }
+    }
+
+    /** Why the latest state of a document is not on disk; empty if it is. */
+    Optional<String> writeProblem(DocumentKey key) {
+        return Optional.ofNullable(unwritten.get(key));
+    }
+
+    Optional<String> writeProblem() {
+        return unwritten.values().stream()
+                .findFirst()
+                .map(why -> unwritten.size() + " documents cannot be written to " + files.place() + ": " + why);
+    }
+
+    private void forget(DocumentKey key) {
+        histories.remove(key);
+        unwritten.remove(key);
+        try {
+            files.delete(file(key));
+        } catch (IOException e) {
+            LOG.warn("the file of {} cannot be deleted: {}", key, IoErrorText.text(e));
+        }
+    }
+
+    /** Updates {@link #current} after {@link #merge}. */
+    void refresh() {
+        if (stale) {
+            publish();
+        }
+    }
+
+    private void publish() {
+        stale = false;
+        forgetDeleted();
+        SortedMap<DocumentKey, Document> documents = new TreeMap<>();
+        StringBuilder digests = new StringBuilder();
+        histories.forEach((key, history) -> {
+            documents.put(key, history.document());
+            digests.append(key).append(' ').append(history.digest()).append('\n');
+        });
+        digest = DocumentHistory.digest(digests.toString());
+        current = new Configuration(documents);
+    }
+
+    private void forgetDeleted() {
+        if (histories.size() <= MAX_DELETED) {
+            return;
+        }
+        histories.values().stream()
+                .map(DocumentHistory::document)
+                .filter(document ->
+                        document.content().isEmpty() && document.conflicts().isEmpty())
+                .map(Document::current)
+                .sorted(Comparator.comparing(Revision::time)
+                        .thenComparing(Revision::id)
+                        .reversed())
+                .skip(MAX_DELETED)
+                .toList()
+                .forEach(deleted -> forget(deleted.key()));
+    }
+
+    private static String file(DocumentKey key) {
+        return key.kind() + "." + key.name() + ENDING;
+    }
+
+    /** Empty for other files. */
+    private static Optional<DocumentKey> key(String file) {
+        String key = file.substring(0, file.length() - ENDING.length()).replaceFirst("\\.", "/");
+        try {
+            return Optional.of(DocumentKey.parse(key));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,10 @@
+/**
+ * The configuration that all load balancers of a cluster share: small documents, each with its history. {@link
+ * io.scrimplb.app.core.store.ConfigStore} is the entry. The package does not know what the documents mean; {@link
+ * io.scrimplb.app.core.store.ConfigurationRules} tells it whether they are valid. The two implementations are in the
+ * packages below, and only the configured one is loaded.
+ */
+@NullMarked
+package io.scrimplb.app.core.store;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,299 @@
+package io.scrimplb.app.core.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.scrimplb.app.model.application.Effects;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Caller;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.peers.Rosters;
+import io.scrimplb.app.core.peers.SimulatedNetwork;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.core.store.ConfigStore;
+import io.scrimplb.app.core.store.Configuration;
+import io.scrimplb.app.core.store.ConfigurationRules;
+import io.scrimplb.app.core.store.embedded.EmbeddedStore;
+import io.scrimplb.membership.Claims;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class ConfigResourcesTest {
+    private static final ConfigurationRules RULES = new ConfigurationRules() {
+        @Override
+        public List<String> problems(Configuration candidate) {
+            return candidate.contents("applications").getOrDefault("blog", "").contains("wrong")
+                    ? List.of("applications/blog: wrong is not a key")
+                    : List.of();
+        }
+
+        @Override
+        public Effects effects(Configuration current, Configuration candidate) {
+            return new Effects(List.of("blog has no endpoint left"), List.of(), false);
+        }
+    };
+
+    private final JsonMapper mapper = new JsonMapper();
+    private final SimulatedNetwork network = new SimulatedNetwork();
+    private final Peers peers = new Peers();
+    private final Roster roster = Rosters.of(peers);
+    private EmbeddedStore store;
+    private List<Resource> resources;
+
+    @BeforeEach
+    void start(@TempDir Path directory) {
+        network.join("lb-a", peers);
+        store = new EmbeddedStore(new StateDirectory(directory), RULES, peers, roster);
+        assertThatNoException().isThrownBy(() -> store.open(new FeatureContext()));
+        store.start();
+        resources = new ConfigResources(store, RULES, roster).resources();
+    }
+
+    @Test
+    void withoutAMajorityAChangeIsProvisionalUntilTheOtherIsForgotten() throws IOException {
+        network.join("lb-b", new Peers());
+        network.leave("lb-b");
+
+        Reply alone = send("PUT", "", "{}");
+        assertThat(alone.status()).isEqualTo(202);
+        assertThat(text(alone)).contains("provisional: saved on 1 of 2: lb-b is away");
+
+        roster.forget("lb-b");
+        assertThat(send("PUT", "", "{}").status()).isEqualTo(200);
+    }
+
+    @Test
+    void revertSkipsChangesThatOnlyRepeatTheContent() throws IOException {
+        send("PUT", "", "{\"a\":1}");
+        send("PUT", "", "{\"a\":2}");
+        send("PATCH", "", "{\"a\":2}");
+        for (int i = 0; i < 105; i++) {
+            send("PUT", "", "{\"a\":2}");
+        }
+
+        send("POST", "/revert", "");
+
+        assertThat(text(send("GET", "", ""))).isEqualTo("{\"a\":1}\n");
+    }
+
+    @AfterEach
+    void stop() {
+        store.close();
+    }
+
+    /** Sends a request for {@code /api/v1/config/applications/blog}. */
+    private Reply send(String method, String below, String body, String... headerAndQuery) throws IOException {
+        Map<String, List<String>> query = new HashMap<>();
+        Optional<String> ifMatch = Optional.empty();
+        for (String one : headerAndQuery) {
+            int equals = one.indexOf('=');
+            if (one.startsWith("If-Match=")) {
+                ifMatch = Optional.of(one.substring(equals + 1));
+            } else {
+                query.put(one.substring(0, equals), List.of(one.substring(equals + 1)));
+            }
+        }
+        String path = "/api/v1/config/{kind}/{name}" + below.replaceAll("/[0-9a-f]{32}$", "/{revision}");
+        Map<String, String> variables = new HashMap<>(Map.of("kind", "applications", "name", "blog"));
+        variables.put("revision", below.substring(below.lastIndexOf('/') + 1));
+        Resource resource = resources.stream()
+                .filter(one -> one.method().equals(method) && one.path().equals(path))
+                .findFirst()
+                .orElseThrow();
+        return resource.handler()
+                .answer(new AdminRequest(
+                        method,
+                        path,
+                        variables,
+                        query,
+                        ifMatch,
+                        body.getBytes(StandardCharsets.UTF_8),
+                        InetAddress.getLoopbackAddress(),
+                        new Caller("anna", Access.OPERATE, Claims.UNLIMITED)));
+    }
+
+    private JsonNode json(Reply reply) throws IOException {
+        assertThat(reply.status()).as(text(reply)).isEqualTo(200);
+        return mapper.readTree(reply.body());
+    }
+
+    private static String text(Reply reply) {
+        return new String(reply.body(), StandardCharsets.UTF_8);
+    }
+
+    @Test
+    void aDocumentIsReadAsItWasWrittenAndTheAnswerNamesWhoHasItAndTheEffect() throws IOException {
+        JsonNode answer = json(send("PUT", "", "{\"weight\": 1}", "comment=too slow"));
+
+        assertThat(answer.path("message").asText()).isEqualTo("saved on 1 of 1");
+        assertThat(answer.path("author").asText()).isEqualTo("anna");
+        assertThat(answer.path("comment").asText()).isEqualTo("too slow");
+        assertThat(answer.path("effects").toString()).isEqualTo("[\"blog has no endpoint left\"]");
+        Reply read = send("GET", "", "");
+        assertThat(text(read)).isEqualTo("{\"weight\":1}\n");
+        assertThat(read.headers())
+                .containsEntry("ETag", '"' + answer.path("revision").asText() + '"');
+    }
+
+    @Test
+    void theSecondOfTwoOperatorsIsRefusedAndToldWhoWasFaster() throws IOException {
+        String tag = send("PUT", "", "{}").headers().get("ETag");
+        assertThat(send("PUT", "", "{\"weight\":1}", "If-Match=" + tag).status())
+                .isEqualTo(200);
+
+        Reply late = send("PUT", "", "{\"weight\":2}", "If-Match=" + tag);
+
+        assertThat(late.status()).isEqualTo(412);
+        assertThat(text(late)).startsWith("applications/blog was changed by anna at ");
+        assertThat(send("PUT", "", "{}", "If-Match=\"none\"").status()).isEqualTo(412);
+    }
+
+    @Test
+    void aPatchChangesOnlyItsFieldsAndCreatesTheDocument() throws IOException {
+        json(send("PATCH", "", "{\"endpoints\":{\"10.0.0.7:8081\":{\"state\":\"disabled\",\"weight\":5}}}"));
+        json(send("PATCH", "", "{\"endpoints\":{\"10.0.0.7:8081\":{\"state\":null}},\"max-in-flight\":10}"));
+
+        assertThat(text(send("GET", "", "")))
+                .isEqualTo("{\"endpoints\":{\"10.0.0.7:8081\":{\"weight\":5}},\"max-in-flight\":10}\n");
+    }
+
+    @Test
+    void aPatchIsNotAppliedToAnOlderRevisionThanItAsksFor() throws Exception {
+        send("PUT", "", "{\"a\":1,\"b\":1}");
+        Configuration old = store.current();
+        Reply second = send("PUT", "", "{\"a\":1,\"b\":2}");
+        // The second revision arrives from another load balancer just after the first one was read.
+        ConfigStore late = (ConfigStore) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {ConfigStore.class},
+                (proxy, method, arguments) ->
+                        method.getName().equals("current") ? old : method.invoke(store, arguments));
+        resources = new ConfigResources(late, RULES, roster).resources();
+
+        Reply patched =
+                send("PATCH", "", "{\"a\":3}", "If-Match=" + second.headers().get("ETag"));
+
+        assertThat(patched.status()).isEqualTo(412);
+        assertThat(store.current().contents("applications")).containsEntry("blog", "{\"a\":1,\"b\":2}");
+    }
+
+    @Test
+    void everyChangeCanBeComparedAndUndone() throws IOException {
+        String first = json(send("PUT", "", "{\"weight\":1}")).path("revision").asText();
+        String second = json(send("PUT", "", "{\"weight\":2,\"balance\":\"hash\"}"))
+                .path("revision")
+                .asText();
+
+        assertThat(json(send("GET", "/revisions/" + second, "")).path("changes").toString())
+                .isEqualTo("[{\"path\":\"/balance\",\"to\":\"hash\"},{\"path\":\"/weight\",\"from\":1,\"to\":2}]");
+
+        json(send("DELETE", "", ""));
+        assertThat(send("GET", "", "").status()).isEqualTo(404);
+        json(send("POST", "/revert", ""));
+        assertThat(text(send("GET", "", ""))).contains("hash");
+        json(send("POST", "/revert", "", "revision=" + first));
+        assertThat(text(send("GET", "", ""))).isEqualTo("{\"weight\":1}\n");
+        assertThat(json(send("GET", "/revisions", "")).path("revisions")).hasSize(5);
+    }
+
+    /** Between its look at the document and its save, another load balancer may bring the revision that the client has seen there. */
+    @ParameterizedTest
+    @CsvSource({"PATCH, ''", "POST, /revert"})
+    void aChangeNeverUndoesOneThatCameAfterTheDocumentWasRead(String method, String below) throws IOException {
+        send("PUT", "", "{\"weight\":1}");
+        send("PUT", "", "{\"weight\":2}");
+        AtomicReference<Configuration> old = new AtomicReference<>(store.current());
+        String seen = send("PUT", "", "{\"weight\":3}").headers().get("ETag");
+        ConfigStore late = (ConfigStore) Proxy.newProxyInstance(
+                ConfigStore.class.getClassLoader(), new Class<?>[] {ConfigStore.class}, (proxy, call, arguments) -> {
+                    Configuration first = call.getName().equals("current") ? old.getAndSet(null) : null;
+                    return first == null ? call.invoke(store, arguments) : first;
+                });
+        resources = new ConfigResources(late, RULES, roster).resources();
+        assertThat(send(method, below, "{\"max-in-flight\":9}", "If-Match=" + seen)
+                        .status())
+                .isEqualTo(412);
+        assertThat(text(send("GET", "", ""))).isEqualTo("{\"weight\":3}\n");
+    }
+
+    @Test
+    void aDryRunIsRefusedIfTheChangeWouldBe() throws IOException {
+        String tag = send("PUT", "", "{}").headers().get("ETag");
+        send("PUT", "", "{\"weight\":1}");
+        assertThat(send("PUT", "", "{\"weight\":2}", "If-Match=" + tag, "dry-run=true")
+                        .status())
+                .isEqualTo(412);
+    }
+
+    @Test
+    void aDryRunTellsTheEffectAndChangesNothing() throws IOException {
+        JsonNode answer = json(send("PUT", "", "{\"weight\":1}", "dry-run=true"));
+
+        assertThat(answer.path("effects")).hasSize(1);
+        assertThat(answer.path("changes")).hasSize(1);
+        assertThat(send("GET", "", "").status()).isEqualTo(404);
+    }
+
+    @Test
+    void invalidContentIsRefusedWithItsReason() throws IOException {
+        Reply wrong = send("PUT", "", "{\"wrong\":1}");
+        assertThat(wrong.status()).isEqualTo(422);
+        assertThat(text(wrong)).isEqualTo("applications/blog: wrong is not a key\n");
+        Reply broken = send("PUT", "", "{\"a\":1,}");
+        assertThat(broken.status()).isEqualTo(400);
+        assertThat(text(broken)).isEqualTo("this is not valid JSON: 1:8: remove the comma before '}'\n");
+        assertThat(send("PUT", "", "{\"a\":\"" + "x".repeat(30_000) + "\"}").status())
+                .isEqualTo(422);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"PUT", "PATCH"})
+    void aChangeDropsProtectionOnlyByName(String method) throws IOException {
+        json(send("PUT", "", "{\"filters\":[{\"allow\":\"::1\",\"headers\":{\"request\":{\"remove\":\"X-User\"}}}]}"));
+        String other = "{\"filters\":[{\"headers\":{\"request\":{\"set\":{\"X-A\":\"1\"}}}}]}";
+
+        assertThat(text(send(method, "", other))).contains("?remove-filters=allow,headers");
+        assertThat(send(method, "", other, "remove-filters=allow").status()).isEqualTo(422);
+        json(send(method, "", other, "remove-filters=allow,headers"));
+        json(send(method, "", "{\"filters\":null}"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            value = {
+                "{'body-bytes':'1k'} | {'filters':[]} | 422",
+                "{'body-bytes':'1k'} | {'body-bytes':null} | 200",
+                "{'filters':[{'allow':'::1'},{'allow':'::/0'}]} | {'filters':[{'allow':'::/0'}]} | 422",
+                "{'remove-filters':'allow','filters':[{'allow':'::1'}]} | {'remove-filters':'allow'} | 422",
+                "{'filters':[{'allow':'::1'}]} | {'remove-filters':'allow'} | 200"
+            })
+    void aPutLosesNoProtectionUnnamed(String before, String after, int status) throws IOException {
+        json(send("PUT", "", before.replace('\'', '"')));
+
+        assertThat(send("PUT", "", after.replace('\'', '"')).status()).isEqualTo(status);
+    }
+}

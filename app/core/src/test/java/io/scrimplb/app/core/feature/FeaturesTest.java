@@ -1,0 +1,98 @@
+package io.scrimplb.app.core.feature;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.StartException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class FeaturesTest {
+    private final List<String> steps = new ArrayList<>();
+    private final Set<String> failing = new HashSet<>();
+    private final Feature a = recording("a");
+    private final Feature b = recording("b");
+    private final Features features = new Features(
+            List.of(a, b),
+            List.of(b, Features.OTHERS),
+            List.of(Features.OTHERS, a),
+            List.of(Features.OTHERS, Feature.onClose(() -> steps.add("last"))));
+
+    private Feature recording(String name) {
+        return new Feature() {
+            @Override
+            public void open(FeatureContext context) {
+                take("open " + name);
+            }
+
+            @Override
+            public void start() {
+                take("start " + name);
+            }
+
+            @Override
+            public void leave() {
+                take("leave " + name);
+            }
+
+            @Override
+            public void close() {
+                take("close " + name);
+            }
+        };
+    }
+
+    private void take(String step) {
+        steps.add(step);
+        if (failing.contains(step)) {
+            throw new NoClassDefFoundError(step);
+        }
+    }
+
+    @Test
+    void eachStepHasItsOrderAndAFailureWhileStoppingSkipsNobody() throws StartException {
+        failing.addAll(List.of("leave b", "close a"));
+
+        features.start(new FeatureContext());
+        features.leave();
+        features.close();
+
+        assertThat(String.join(", ", steps))
+                .isEqualTo("open a, open b, start b, start a, leave b, leave a, close a, close b, last");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"open a", "start b", "start a"})
+    void aFailedStartClosesEverything(String step) {
+        failing.addAll(List.of(step, "close a"));
+
+        assertThatThrownBy(() -> features.start(new FeatureContext())).hasMessage(step);
+
+        assertThat(steps).endsWith(step, "close a", "close b", "last");
+    }
+
+    @Test
+    void aSourceOfProblemsThatFailsIsAProblemAndHidesNoOthers() {
+        FeatureContext context = new FeatureContext();
+        context.addProblems(() -> {
+            throw new IllegalStateException("in a test");
+        });
+        context.addProblems(() -> List.of(new Problem("dns", "port in use")));
+
+        assertThat(context.problems()).extracting(Problem::object).containsExactly("status", "dns");
+    }
+
+    @Test
+    void afterTheReleaseNothingIsHandedOverAndClientsAreStillServed() {
+        features.release();
+        features.leave();
+
+        assertThat(steps).containsExactly("close a", "close b");
+    }
+}

@@ -1,0 +1,21 @@
+package io.scrimplb.app.core.peers;
+
+import io.scrimplb.app.core.process.ManualWorker;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import java.nio.file.Path;
+import java.time.Clock;
+
+/** For tests of a service that needs a {@link Roster}. */
+public final class Rosters {
+    private Rosters() {}
+
+    /** An open roster that follows the views. It has no thread, sends nothing and writes no file. */
+    public static Roster of(Peers peers) {
+        var files = new SavedStates(new StateDirectory(Path.of("target", "no-state")), name -> new ManualWorker());
+        Roster roster =
+                new Roster(peers, files, new ManualWorker(), new HybridClock(Clock.systemUTC(), System::nanoTime));
+        roster.open();
+        return roster;
+    }
+}

@@ -1,0 +1,39 @@
+package io.scrimplb.app.core.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+final class ProblemsTest {
+    @Test
+    void reportedProblemsAreLimitedInNumberAndTime() {
+        Problems problems = new Problems();
+        IntStream.rangeClosed(0, Problems.MAX_REPORTED)
+                .forEach(i -> problems.report(new Problem("cluster", "no. " + i, Instant.EPOCH)));
+        Problem renewed = new Problem("cluster", "no. 5");
+        problems.report(renewed);
+
+        assertThat(problems.get())
+                .hasSize(Problems.MAX_REPORTED)
+                .noneMatch(problem -> problem.message().equals("no. 0"));
+        assertThat(problems.recent(Instant.now())).containsExactly(renewed);
+    }
+
+    @Test
+    void aProblemKeepsItsFirstTimeOnlyWhileItLasts() {
+        Problems problems = new Problems();
+        Problem first = new Problem("dns", "port in use", Instant.EPOCH);
+        Problem again = new Problem("dns", "port in use");
+        Problem other = new Problem(Subject.application("blog"), "port in use", Instant.now());
+        problems.set(List.of(first));
+
+        assertThat(problems.set(List.of(other, again, again)).begun()).containsExactly(other);
+        assertThat(problems.get()).containsExactly(other, first);
+
+        assertThat(problems.set(List.of(other)).ended()).containsExactly(first);
+        assertThat(problems.set(List.of(again)).begun()).containsExactly(again);
+    }
+}

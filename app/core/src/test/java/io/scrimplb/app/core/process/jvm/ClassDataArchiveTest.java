@@ -1,0 +1,25 @@
+package io.scrimplb.app.core.process.jvm;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ClassDataArchiveTest {
+    @Test
+    void anArchiveThatAnybodyMayHavePutThereIsNotUsed(@TempDir Path directory) throws Exception {
+        Path jar = Files.writeString(directory.resolve("program.jar"), "");
+        Path open = Files.createDirectory(directory.resolve("open"));
+        Files.setPosixFilePermissions(open, PosixFilePermissions.fromString("rwxrwxrwx"));
+        ClassDataArchive archive = ClassDataArchive.of(jar, open);
+        Files.writeString(Path.of(archive.options().get(0).split("=")[1]), "other code");
+
+        assertThatThrownBy(archive::ensure)
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("every user may write");
+    }
+}

@@ -1,0 +1,100 @@
+package io.scrimplb.app.core.store.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.peers.SimulatedFleet;
+import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.store.ConfigurationRules;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+
+/** Embedded stores in a {@link SimulatedFleet}, with files that can be full and with crashes while they are written. */
+final class SimulatedStores {
+    private static final Duration TICK = Duration.ofMillis(500);
+
+    /** The store of one machine, over all restarts. */
+    final class Host {
+        final SimulatedFleet.Host machine;
+        final String name;
+        final SimulatedFiles files = new SimulatedFiles();
+        ConfigurationRules rules = ConfigurationRules.NONE;
+
+        /** How long a received message waits for the store. */
+        long queueMillis;
+
+        private SharedDocuments documents;
+        private int wipes;
+
+        Host(SimulatedFleet.Host machine) {
+            this.machine = machine;
+            this.name = machine.name;
+        }
+
+        String id() {
+            return machine.process().id;
+        }
+
+        /** Of the last process. */
+        SharedDocuments documents() {
+            return documents;
+        }
+
+        void start() {
+            machine.start();
+        }
+
+        void kill() {
+            machine.kill();
+        }
+
+        private void open(SimulatedFleet.Process process) {
+            if (wipes != machine.wipes) {
+                wipes = machine.wipes;
+                files.files.clear();
+            }
+            Topic<StoreMessage> topic = process.peers.topic(EmbeddedStore.TOPIC, StoreCodec.CODEC);
+            SharedDocuments started = new SharedDocuments(files, rules, topic, process.roster, fleet::millis);
+            documents = started;
+            try {
+                started.table().load();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            Worker worker = process.worker();
+            topic.subscribe(
+                    task -> worker.after(Duration.ofMillis(queueMillis), task),
+                    (from, message) -> started.received(from.id(), message));
+            process.peers.watch(worker, started::view);
+            worker.every(TICK, started::tick);
+        }
+    }
+
+    final SimulatedFleet fleet;
+    final List<Host> hosts;
+
+    SimulatedStores(long seed, int size) {
+        fleet = new SimulatedFleet(seed, size, process -> of(process.host).open(process));
+        hosts = fleet.hosts.stream().map(Host::new).toList();
+        fleet.network.tap(
+                message -> assertThat(StandardCharsets.UTF_8.newEncoder().canEncode(message.text()))
+                        .as("only whole characters")
+                        .isTrue());
+    }
+
+    Host of(SimulatedFleet.Host machine) {
+        return hosts.get(fleet.hosts.indexOf(machine));
+    }
+
+    void run(long millis) {
+        fleet.run(millis);
+    }
+
+    /** These hosts form a cluster of their own. Without any, the partition heals. */
+    void partition(Host... side) {
+        fleet.partition(List.of(side).stream().map(host -> host.machine).toList());
+    }
+}

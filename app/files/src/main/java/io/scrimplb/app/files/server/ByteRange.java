@@ -1,0 +1,67 @@
+package io.scrimplb.app.files.server;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** A range of bytes (RFC 9110, 14.1.2). Both ends belong to it. */
+record ByteRange(long first, long last) {
+
+    /** A request with more gets the whole file. */
+    private static final int MAX_RANGES = 32;
+
+    private static final String UNIT = "bytes=";
+
+    private static final Pattern RANGE = Pattern.compile("([0-9]*) *- *([0-9]*)");
+
+    long length() {
+        return last - first + 1;
+    }
+
+    /** The value of Content-Range. */
+    String of(long size) {
+        return "bytes " + first + "-" + last + "/" + size;
+    }
+
+    /**
+     * Reads the header Range.
+     *
+     * @return empty to send the whole file; an empty list if the header is malformed or asks only for bytes that do not exist
+     */
+    static Optional<List<ByteRange>> parse(String header, long size) {
+        if (size == 0 || header.length() <= UNIT.length() || !header.regionMatches(true, 0, UNIT, 0, UNIT.length())) {
+            return Optional.empty();
+        }
+        String[] parts = header.substring(UNIT.length()).split(",", MAX_RANGES + 1);
+        if (parts.length > MAX_RANGES) {
+            return Optional.empty();
+        }
+        List<ByteRange> ranges = new ArrayList<>();
+        for (String part : parts) {
+            Matcher ends = RANGE.matcher(part.strip());
+            if (!ends.matches() || (ends.group(1) + ends.group(2)).isEmpty()) {
+                return Optional.of(List.of());
+            }
+            long second = ends.group(2).isEmpty() ? size : number(ends.group(2));
+            ByteRange range = ends.group(1).isEmpty()
+                    ? new ByteRange(Math.max(0, size - second), size - 1)
+                    : new ByteRange(number(ends.group(1)), Math.min(second, size - 1));
+            if (range.length() > 0) {
+                ranges.add(range);
+            }
+        }
+        // Ranges that overlap must not multiply the response (CVE-2011-3192).
+        return ranges.stream().mapToLong(ByteRange::length).sum() > size ? Optional.empty() : Optional.of(ranges);
+    }
+
+    /** Some clients write the largest number that they know for the end of the file. */
+    private static long number(String digits) {
+        try {
+            return Long.parseLong(digits);
+        } catch (NumberFormatException tooLarge) {
+            return Long.MAX_VALUE;
+        }
+    }
+}

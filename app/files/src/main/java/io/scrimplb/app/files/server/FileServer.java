@@ -1,0 +1,251 @@
+package io.scrimplb.app.files.server;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelOption;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.scrimplb.app.core.config.LocalTarget;
+import io.scrimplb.app.routing.local.server.ApplicationProblem;
+import io.scrimplb.app.routing.local.server.HiddenHomes;
+import io.scrimplb.app.routing.local.server.LocalServer;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.proxy.http.RequestPath;
+import io.scrimplb.proxy.spec.LocalContent;
+import io.scrimplb.seed.io.FailureLog;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
+
+/** Serves the directory of one application. */
+public final class FileServer implements LocalServer {
+
+    /** Bounds what the kernel holds for a slow download. It doubles the number. Enough for 400 Mbit/s at 10 ms. */
+    private static final int SEND_BUFFER_BYTES = 256 * 1024;
+
+    /** Responses with several ranges at a time. Each holds the headers of all its parts until the client has read them. */
+    static final int MAX_MULTIPARTS = 8;
+
+    private final Semaphore multiparts = new Semaphore(MAX_MULTIPARTS);
+    private final LocalTarget.Directory settings;
+    private final TemporaryFiles temporary;
+    private final FileCache cache;
+    private final ApplicationProblem ofDisk;
+    private final Optional<PhpServer> php;
+    private final FailureLog bugs = new FailureLog("files");
+
+    /** Uploads in progress whose header has a long line. */
+    private int longUploads;
+
+    /** @param held whether the application is stopped on purpose at the moment */
+    public FileServer(
+            String application,
+            LocalTarget.Directory settings,
+            TemporaryFiles temporary,
+            FileCache cache,
+            BooleanSupplier held) {
+        this.cache = cache;
+        this.settings = settings;
+        this.temporary = temporary;
+        this.ofDisk = new ApplicationProblem(application, held);
+        this.php = settings.php().map(address -> new PhpServer(application, address, settings.allowed(), held));
+    }
+
+    @Override
+    public void serve(Channel connection) {
+        connection.config().setOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES);
+        FileConnection.install(connection, this);
+        connection.config().setAutoRead(true);
+    }
+
+    /** Answers a request, or begins to collect it for a script. */
+    void handle(HttpRequest request, FileConnection client) {
+        FileCache.Lookup lookup = cache.lookUp(this, request);
+        Response cached = reads(request) ? lookup.response() : null;
+        if (cached != null) {
+            client.respond(cached);
+        } else {
+            resolve(request, client, lookup);
+        }
+    }
+
+    private static boolean reads(HttpRequest request) {
+        return request.method().equals(HttpMethod.GET) || request.method().equals(HttpMethod.HEAD);
+    }
+
+    private void resolve(HttpRequest request, FileConnection client, FileCache.Lookup lookup) {
+        Optional<String> decoded = decodedPath(request.uri());
+        if (decoded.isEmpty()) {
+            client.respond(Response.of(HttpResponseStatus.BAD_REQUEST));
+            return;
+        }
+        DocumentRoot root;
+        try {
+            root = new DocumentRoot(settings);
+        } catch (IOException e) {
+            // Not 404, which would tell caches and search engines that the pages are gone. checkPaths reports it.
+            client.respond(Response.of(HttpResponseStatus.SERVICE_UNAVAILABLE));
+            return;
+        }
+        try {
+            Resolver resolver = new Resolver(settings, root);
+            String path = decoded.get();
+            Resolver.Answer answer = resolver.resolve(path);
+            Optional<Response> aboutSubstitute = checkSubstitute(request, Resolver.substitute(path, answer));
+            if (aboutSubstitute.isPresent()) {
+                client.respond(aboutSubstitute.get());
+            } else if (answer instanceof Resolver.Script script) {
+                run(
+                        request,
+                        CgiVariables.of(request, query(request.uri()), script, root.path(), client.peer()),
+                        client);
+            } else {
+                client.respond(respond(request, path, answer, root, resolver, lookup));
+            }
+            ofDisk.clear();
+        } catch (IOException e) {
+            client.respond(failure(e));
+        }
+    }
+
+    /** Empty if the target is no path, has a bad escape or a zero byte, or climbs above the root. */
+    static Optional<String> decodedPath(String target) {
+        String path = target.substring(0, target.length() - query(target).length());
+        boolean valid = path.startsWith("/")
+                && path.indexOf(0) < 0
+                && RequestPath.fault(path.getBytes(StandardCharsets.ISO_8859_1), 0, path.length()) == null;
+        return valid ? Optional.of(RequestPath.of(path).decoded()) : Optional.empty();
+    }
+
+    /** The query with its question mark; may be empty. */
+    private static String query(String target) {
+        int question = target.indexOf('?');
+        return question < 0 ? "" : target.substring(question);
+    }
+
+    /** Obeys {@link LocalContent#FILE_HEADER}. Returns empty if the request is served as usual. */
+    private static Optional<Response> checkSubstitute(HttpRequest request, String substitute) {
+        String checked = request.headers().get(LocalContent.FILE_HEADER);
+        if (LocalContent.QUESTION.equals(checked)) {
+            HttpResponse head = Response.head(HttpResponseStatus.NO_CONTENT);
+            head.headers().set(LocalContent.FILE_HEADER, substitute).set(HttpHeaderNames.CACHE_CONTROL, "no-store");
+            return Optional.of(new Response(head, List.of(), () -> {}));
+        }
+        boolean allowed =
+                checked == null || checked.equals(substitute) || substitute.equals(LocalContent.NO_SUBSTITUTE);
+        return allowed ? Optional.empty() : Optional.of(Response.of(HttpResponseStatus.SERVICE_UNAVAILABLE));
+    }
+
+    private void run(HttpRequest request, Map<String, String> variables, FileConnection client) throws IOException {
+        if (!FastCgiRequest.fits(variables)) {
+            client.respond(Response.of(HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE));
+        } else if (client.mayCollect()) {
+            Optional<TemporaryFiles.Spool> body =
+                    FileConnection.hasBody(request) ? Optional.of(temporary.create()) : Optional.empty();
+            client.collect(new FastCgiRequest(variables, body), php.orElseThrow());
+        } else {
+            client.respond(Response.of(HttpResponseStatus.SERVICE_UNAVAILABLE));
+        }
+    }
+
+    private Response respond(
+            HttpRequest request,
+            String path,
+            Resolver.Answer answer,
+            DocumentRoot root,
+            Resolver resolver,
+            FileCache.Lookup lookup)
+            throws IOException {
+        if (answer instanceof Resolver.Refusal refusal) {
+            return Response.of(refusal.status());
+        }
+        boolean reads = reads(request);
+        if (answer instanceof Resolver.AddSlash) {
+            // After 301, a client would repeat a POST as a GET.
+            return Response.of(reads ? HttpResponseStatus.MOVED_PERMANENTLY : HttpResponseStatus.PERMANENT_REDIRECT)
+                    .with(HttpHeaderNames.LOCATION, RequestPath.encode(path) + "/" + query(request.uri()));
+        }
+        if (!reads) {
+            return Response.of(HttpResponseStatus.METHOD_NOT_ALLOWED).with(HttpHeaderNames.ALLOW, "GET, HEAD");
+        }
+        if (answer instanceof Resolver.Listing listing) {
+            return DirectoryListing.of(listing.directory(), root, resolver, temporary);
+        }
+        DocumentRoot.Entry file = ((Resolver.StaticFile) answer).file();
+        FileResponses responses = new FileResponses(root, resolver, request.headers(), multiparts);
+        Response response = responses.of(file);
+        // The fallback and the target of a link depend on directories that the cache does not check.
+        String ownPath = path.endsWith("/") ? path + file.name() : path;
+        if (file.path().equals(ownPath) && responses.sources().stream().noneMatch(root::isLinked)) {
+            lookup.keep(response, settings.dir(), responses.sources());
+        }
+        return response;
+    }
+
+    /** The answer to a request for which the disk has failed. */
+    Response failure(IOException cause) {
+        if (cause instanceof AccessDeniedException) {
+            return Response.of(HttpResponseStatus.FORBIDDEN);
+        }
+        if (cause instanceof NoSuchFileException) {
+            return Response.of(HttpResponseStatus.NOT_FOUND);
+        }
+        if (cause instanceof TemporaryFiles.NoSpaceException) {
+            ofDisk.set(String.valueOf(cause.getMessage()));
+            return Response.of(HttpResponseStatus.INSUFFICIENT_STORAGE);
+        }
+        ofDisk.set("cannot read a file in " + settings.dir() + " (" + IoErrorText.text(cause)
+                + "): check the disk, and the limit of open files (ulimit -n)");
+        return Response.of(HttpResponseStatus.INTERNAL_SERVER_ERROR);
+    }
+
+    /** Logs each kind of unexpected exception once. */
+    void bug(Throwable cause) {
+        bugs.add(cause);
+    }
+
+    /** Changes the number of uploads whose header has a long line, and returns it. */
+    int countLongUploads(int change) {
+        longUploads += change;
+        return longUploads;
+    }
+
+    @Override
+    public Optional<String> checkPaths() {
+        try {
+            DocumentRoot root = new DocumentRoot(settings);
+            root.names(root.find("/").orElseThrow(() -> new IOException("not a directory")), 0);
+            if (settings.fallback().isPresent()
+                    && root.findFile(RequestPath.bytesOf(settings.fallback().get()))
+                            .isEmpty()) {
+                return Optional.of("has no file " + settings.fallback().get() + " in " + settings.dir()
+                        + ": create it, or correct fallback");
+            }
+        } catch (IOException e) {
+            return Optional.of("cannot serve " + settings.dir() + " (" + IoErrorText.text(e) + "): "
+                    + HiddenHomes.advice(settings.dir())
+                            .orElse("create it as a directory, and let the user " + System.getProperty("user.name")
+                                    + " read it"));
+        }
+        return php.flatMap(PhpServer::check);
+    }
+
+    @Override
+    public boolean isFailing() {
+        return php.filter(PhpServer::hasStopped).isPresent();
+    }
+
+    @Override
+    public Optional<Problem> problem() {
+        return php.flatMap(PhpServer::problem).or(ofDisk::get);
+    }
+}

@@ -1,0 +1,139 @@
+package io.scrimplb.app.files.server;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.scrimplb.app.core.config.LocalTarget;
+import io.scrimplb.app.files.server.DocumentRoot.Entry;
+import io.scrimplb.proxy.http.RequestPath;
+import io.scrimplb.proxy.spec.LocalContent;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** Decides what answers a path: a file, a script, an index file, a listing or the fallback. Made for one request. */
+final class Resolver {
+
+    private static final String SCRIPT = ".php";
+
+    /** Also matches what editors and people leave behind, such as {@code config.php~} and {@code config.php.bak}. */
+    private static final Pattern SOURCE = Pattern.compile("(?i)\\.(php[0-9s]?|phtml)(?![a-z0-9])");
+
+    /** These are ordinary downloads on a site without PHP. */
+    private static final Pattern INCLUDED_SOURCE = Pattern.compile("(?i)\\.(inc|phar)(?![a-z0-9])");
+
+    /** What answers. */
+    sealed interface Answer {}
+
+    record Refusal(HttpResponseStatus status) implements Answer {}
+
+    /** The path is that of a directory, and lacks the slash at its end. */
+    record AddSlash() implements Answer {}
+
+    record StaticFile(Entry file) implements Answer {}
+
+    record Listing(Entry directory) implements Answer {}
+
+    /** @param pathInfo the part of the path after the script; may be empty */
+    record Script(Entry file, String pathInfo) implements Answer {}
+
+    private static final Answer NOT_FOUND = new Refusal(HttpResponseStatus.NOT_FOUND);
+
+    private final LocalTarget.Directory settings;
+    private final DocumentRoot root;
+
+    Resolver(LocalTarget.Directory settings, DocumentRoot root) {
+        this.settings = settings;
+        this.root = root;
+    }
+
+    /** @param path as in {@link RequestPath#decoded} */
+    Answer resolve(String path) throws IOException {
+        Optional<Answer> script = settings.php().isPresent() ? script(path) : Optional.empty();
+        if (script.isPresent()) {
+            return script.get();
+        }
+        if (DocumentRoot.isHidden(path)) {
+            return NOT_FOUND;
+        }
+        Optional<Entry> found = root.find(path);
+        if (found.isEmpty()) {
+            return fallback();
+        }
+        return found.get().isDirectory() ? directory(found.get()) : file(found.get(), "");
+    }
+
+    /** The percent-encoded path of the index file or fallback that answers in place of a path; else {@link LocalContent#NO_SUBSTITUTE}. */
+    static String substitute(String path, Answer answer) {
+        String served = path;
+        if (answer instanceof StaticFile file) {
+            served = file.file().path();
+        } else if (answer instanceof Script script) {
+            served = script.file().path() + script.pathInfo();
+        }
+        return served.equals(path) ? LocalContent.NO_SUBSTITUTE : RequestPath.encode(served);
+    }
+
+    /** The first segment that ends in .php and is no directory has to be the script. So {@code /picture.jpg/x.php} runs nothing. */
+    private Optional<Answer> script(String path) throws IOException {
+        String segments = path + "/";
+        for (int at = segments.indexOf(SCRIPT + "/"); at >= 0; at = segments.indexOf(SCRIPT + "/", at + 1)) {
+            String name = path.substring(0, at + SCRIPT.length());
+            Optional<Entry> found = DocumentRoot.isHidden(name) ? Optional.empty() : root.find(name);
+            if (found.isEmpty()) {
+                return Optional.of(NOT_FOUND);
+            }
+            if (!found.get().isDirectory()) {
+                return Optional.of(file(found.get(), path.substring(name.length())));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Answer directory(Entry directory) throws IOException {
+        boolean slash = directory.path().endsWith("/");
+        for (String name : settings.index()) {
+            Answer index = root.findFile(directory.path() + (slash ? "" : "/") + RequestPath.bytesOf(name))
+                    .map(found -> file(found, ""))
+                    .orElse(NOT_FOUND);
+            if (!(index instanceof Refusal)) {
+                return slash ? index : new AddSlash();
+            }
+        }
+        if (!settings.listing() && settings.fallback().isPresent()) {
+            return fallback();
+        }
+        if (!slash) {
+            return new AddSlash();
+        }
+        return settings.listing() ? new Listing(directory) : new Refusal(HttpResponseStatus.FORBIDDEN);
+    }
+
+    private Answer fallback() throws IOException {
+        if (settings.fallback().isEmpty()) {
+            return NOT_FOUND;
+        }
+        return root.findFile(RequestPath.bytesOf(settings.fallback().get()))
+                .map(found -> file(found, ""))
+                .orElse(NOT_FOUND);
+    }
+
+    private Answer file(Entry file, String pathInfo) {
+        if (settings.php().isPresent()
+                && file.name().endsWith(SCRIPT)
+                && file.realName().endsWith(SCRIPT)) {
+            return new Script(file, pathInfo);
+        }
+        return maySend(file) ? new StaticFile(file) : NOT_FOUND;
+    }
+
+    /** Whether a client may see the bytes of a file, or the names in a directory. */
+    boolean maySend(Entry entry) {
+        return !DocumentRoot.isHidden(entry.path())
+                && (entry.isDirectory() || !(isSource(entry.name()) || isSource(entry.realName())));
+    }
+
+    private boolean isSource(String name) {
+        boolean matches = SOURCE.matcher(name).find()
+                || (settings.php().isPresent() && INCLUDED_SOURCE.matcher(name).find());
+        return matches && !MediaTypes.isPartOfPage(name);
+    }
+}

@@ -1,0 +1,105 @@
+package io.scrimplb.app.files.server;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.FileRegion;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Files for uploads and listings on their way. Together they take at most half of the disk's free space. Thread-safe. */
+public final class TemporaryFiles {
+
+    private static final Set<StandardOpenOption> NEW_WITHOUT_NAME = Set.of(
+            StandardOpenOption.CREATE_NEW,
+            StandardOpenOption.READ,
+            StandardOpenOption.WRITE,
+            StandardOpenOption.DELETE_ON_CLOSE);
+
+    private final Optional<Path> preferred;
+    private final AtomicLong usedBytes = new AtomicLong();
+
+    /** @param preferred is used if it can be written. The directory of the system is often small, or in memory */
+    public TemporaryFiles(Optional<Path> preferred) {
+        this.preferred = preferred;
+    }
+
+    /** A file cannot be made or cannot grow. */
+    static final class NoSpaceException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        NoSpaceException(Path directory, String reason) {
+            super("cannot keep an upload or a listing in " + directory + " (" + reason + "): make room there");
+        }
+    }
+
+    Spool create() throws NoSpaceException {
+        Path directory =
+                preferred.filter(Files::isWritable).orElseGet(() -> Path.of(System.getProperty("java.io.tmpdir")));
+        try {
+            return new Spool(
+                    directory,
+                    FileChannel.open(
+                            directory.resolve("scrimp-" + UUID.randomUUID()),
+                            NEW_WITHOUT_NAME,
+                            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))));
+        } catch (IOException e) {
+            throw new NoSpaceException(directory, IoErrorText.text(e));
+        }
+    }
+
+    /** One file. It has no name, so not even a crash leaves it behind. Not thread-safe. */
+    final class Spool implements Closeable {
+        private final Path directory;
+        private final FileChannel file;
+
+        private long size;
+
+        private Spool(Path directory, FileChannel file) {
+            this.directory = directory;
+            this.file = file;
+        }
+
+        /** Reads all of a buffer, and does not release it. */
+        void append(ByteBuf bytes) throws NoSpaceException {
+            size += bytes.readableBytes();
+            if (usedBytes.addAndGet(bytes.readableBytes()) > directory.toFile().getUsableSpace()) {
+                throw new NoSpaceException(directory, "they would take more than half of the free space");
+            }
+            try {
+                while (bytes.isReadable()) {
+                    bytes.readBytes(file, bytes.readableBytes());
+                }
+            } catch (IOException e) {
+                throw new NoSpaceException(directory, IoErrorText.text(e));
+            }
+        }
+
+        long size() {
+            return size;
+        }
+
+        FileRegion region(long position, long count) {
+            return Response.region(file, position, count);
+        }
+
+        @Override
+        public void close() {
+            usedBytes.addAndGet(-size);
+            size = 0;
+            try {
+                file.close();
+            } catch (IOException ignored) {
+                // The descriptor is gone all the same, and the content is not needed any more.
+            }
+        }
+    }
+}

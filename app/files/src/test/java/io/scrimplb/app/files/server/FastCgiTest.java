@@ -1,0 +1,345 @@
+package io.scrimplb.app.files.server;
+
+import static io.scrimplb.app.routing.local.RawHttp.ask;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.scrimplb.app.routing.local.RawHttp;
+import io.scrimplb.app.routing.local.RawHttp.Reply;
+import io.scrimplb.app.routing.local.TestSite;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.testing.RefusingAddress;
+import java.io.DataInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The test plays php-fpm, so that it decides when each byte comes. The real one is in WordPressIT. */
+final class FastCgiTest {
+
+    @TempDir
+    Path directory;
+
+    private TestSite site;
+    private ServerSocket php;
+    private int port;
+
+    @BeforeEach
+    void start() throws IOException {
+        site = new TestSite(directory);
+        site.write("index.php", TestSite.SECRET);
+        php = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        port = site.serve(site.settings(
+                Optional.of("/index.php"),
+                false,
+                Optional.of(InetSocketAddress.createUnresolved("127.0.0.1", php.getLocalPort()))));
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        site.close();
+        php.close();
+    }
+
+    /** A request as php-fpm gets it. */
+    private final class Run implements AutoCloseable {
+        final Socket socket = php.accept();
+        final Map<String, String> variables = new HashMap<>();
+        final StringBuilder body = new StringBuilder();
+
+        Run() throws IOException {
+            DataInputStream in = new DataInputStream(socket.getInputStream());
+            for (boolean more = true; more; ) {
+                int type = in.readInt() >> 16 & 0xff;
+                ByteBuffer content = ByteBuffer.wrap(in.readNBytes(in.readInt() >>> 16));
+                more = type != 5 || content.hasRemaining();
+                while (type == 4 && content.hasRemaining()) {
+                    int name = length(content);
+                    int value = length(content);
+                    variables.put(text(content, name), text(content, value));
+                }
+                body.append(type == 5 ? text(content, content.remaining()) : "");
+            }
+        }
+
+        private static int length(ByteBuffer in) {
+            return in.get(in.position()) < 0 ? in.getInt() & Integer.MAX_VALUE : in.get();
+        }
+
+        private static String text(ByteBuffer in, int length) {
+            byte[] bytes = new byte[length];
+            in.get(bytes);
+            return new String(bytes, ISO_8859_1);
+        }
+
+        void print(String output) throws IOException {
+            record(6, output);
+        }
+
+        void finish(String output) throws IOException {
+            print(output);
+            record(3, "\0".repeat(8));
+        }
+
+        void record(int type, String content) throws IOException {
+            ByteBuffer record = ByteBuffer.allocate(8 + content.length() + 3);
+            record.put(new byte[] {1, (byte) type, 0, 1})
+                    .putShort((short) content.length())
+                    .put(new byte[] {3, 0});
+            socket.getOutputStream()
+                    .write(record.put(content.getBytes(ISO_8859_1)).array());
+        }
+
+        @Override
+        public void close() throws IOException {
+            socket.close();
+        }
+    }
+
+    private Map<String, String> variables(String request, String... headers) throws IOException {
+        try (RawHttp client = new RawHttp(port)) {
+            client.begin(request, headers);
+            try (Run run = new Run()) {
+                return run.variables;
+            }
+        }
+    }
+
+    @Test
+    void aScriptLearnsTheClientFromTheLoadBalancerAndCannotBeFooledByOtherSpellings() throws IOException {
+        Map<String, String> variables = variables(
+                "GET /config.php/a%20b/.c?x=%20",
+                "Host: blog.test:8443",
+                "X-Real-IP: 203.0.113.9",
+                "X-Forwarded-Proto: https",
+                "X-Forwarded-Port: 8443",
+                "X_Real_IP: 6.6.6.6",
+                "X.Real.IP: 6.6.6.6",
+                "Remote_User: 6.6.6.6",
+                "Proxy: 6.6.6.6",
+                "Cookie: a=1",
+                "Cookie: b=2",
+                "X-One: " + "1".repeat(40_000),
+                "X-Two: " + "2".repeat(40_000));
+
+        assertThat(variables)
+                .containsEntry("REMOTE_ADDR", "203.0.113.9")
+                .containsEntry("HTTPS", "on")
+                .containsEntry("SERVER_NAME", "blog.test")
+                .containsEntry("SERVER_PORT", "8443")
+                .containsEntry("HTTP_HOST", "blog.test:8443")
+                .containsEntry("SCRIPT_FILENAME", site.root().toRealPath() + "/config.php")
+                .containsEntry("SCRIPT_NAME", "/config.php")
+                .containsEntry("PATH_INFO", "/a b/.c")
+                .containsEntry("QUERY_STRING", "x=%20")
+                .containsEntry("HTTP_COOKIE", "a=1; b=2")
+                .containsEntry("HTTP_X_TWO", "2".repeat(40_000));
+        assertThat(variables.values()).noneMatch(value -> value.contains("6.6.6.6"));
+    }
+
+    @Test
+    void theFrontControllerAndTheIndexRunButMissingScriptsDoNot() throws IOException {
+        assertThat(variables("PUT /2030/hello/?p=1"))
+                .containsEntry("SCRIPT_NAME", "/index.php")
+                .containsEntry("REQUEST_URI", "/2030/hello/?p=1")
+                .doesNotContainKeys("PATH_INFO", "HTTPS");
+        assertThat(variables("GET /")).containsEntry("SCRIPT_NAME", "/index.php");
+        site.write("sub/.git/hook.php", "");
+        site.link("foreign.php", "../outside.txt");
+        for (String path : List.of(
+                "/missing.php", "/a.txt/x.php", "/sub/.git/hook.php", "/foreign.php", "/OLD.PHP", "/source.txt")) {
+            assertThat(ask(port, "GET " + path).status()).as(path).isEqualTo(404);
+        }
+    }
+
+    @Test
+    void aChunkedUploadArrivesWholeWithItsLengthAndAnAbandonedOneNever() throws IOException {
+        try (RawHttp abandoned = new RawHttp(port)) {
+            abandoned.begin("POST /abandoned", "Content-Length: 10", "Expect: 100-continue");
+            assertThat(abandoned.head().status()).isEqualTo(100);
+            abandoned.send("half");
+        }
+        String large = "0123456789".repeat(100_000);
+        try (RawHttp client = new RawHttp(port)) {
+            client.begin("POST /upload", "Transfer-Encoding: chunked", "Cookie: " + "c".repeat(5_000));
+            client.send(Integer.toHexString(large.length()) + "\r\n" + large + "\r\n3\r\nend\r\n0\r\n\r\n");
+            try (Run run = new Run()) {
+                assertThat(run.variables)
+                        .containsEntry("REQUEST_URI", "/upload")
+                        .containsEntry("CONTENT_LENGTH", "1000003");
+                assertThat(run.body.toString()).isEqualTo(large + "end");
+                run.finish("Location: /done\nSet-Cookie: a=1\nSet-Cookie: b=2\n\n");
+            }
+            Reply reply = client.reply();
+            assertThat(reply.status() + " " + reply.header("set-cookie")).isEqualTo("302 a=1|b=2");
+            assertThat(client.ask("GET /inside").body()).isEqualTo("b");
+        }
+    }
+
+    @Test
+    void outputIsPassedOnAtOnceAndOnlyAsFastAsTheClientReads() throws Exception {
+        try (RawHttp client = new RawHttp(port)) {
+            client.begin("GET /");
+            try (Run run = new Run()) {
+                run.print("Status: 201 Cre");
+                run.print("ated\r\n\r\nfirst");
+                assertThat(client.head().status()).isEqualTo(201);
+                assertThat(client.chunk()).isEqualTo("first");
+
+                int pieces = 1_000;
+                AtomicInteger written = new AtomicInteger();
+                CompletableFuture<?> script = Worker.callOnce("script", () -> {
+                    for (; written.get() < pieces; written.incrementAndGet()) {
+                        run.print("x".repeat(60_000));
+                    }
+                    run.finish("");
+                    return true;
+                });
+                long read = 0;
+                for (String chunk = client.chunk(); !chunk.isEmpty(); chunk = client.chunk()) {
+                    read += chunk.length();
+                    assertThat(written.get() * 60_000L - read)
+                            .as("bytes on their way")
+                            .isLessThan(45_000_000);
+                    if (read == chunk.length()) {
+                        AtomicInteger before = new AtomicInteger(-1);
+                        await().until(() -> before.getAndSet(written.get()) == written.get());
+                    }
+                }
+                script.get();
+                assertThat(read).isEqualTo(pieces * 60_000L);
+            }
+        }
+    }
+
+    @Test
+    void aResponseEndsAtItsLengthWhileTheScriptGoesOn() throws IOException {
+        try (RawHttp client = new RawHttp(port)) {
+            client.begin("GET /");
+            try (Run run = new Run()) {
+                run.print("Content-Length: 2\r\n\r\nokHTTP/1.1 200 OK\r\n\r\n");
+                assertThat(client.reply().body()).isEqualTo("ok");
+                assertThat(client.ask("GET /inside").body()).isEqualTo("b");
+            }
+        }
+    }
+
+    @Test
+    void aScriptThatDiesGives502OrACutResponseAndIsNotRunAgain() throws IOException {
+        try (RawHttp client = new RawHttp(port)) {
+            client.begin("GET /silent");
+            new Run().close();
+            assertThat(client.reply().status()).isEqualTo(502);
+
+            client.begin("GET /garbage");
+            try (Run run = new Run()) {
+                assertThat(run.variables).containsEntry("REQUEST_URI", "/garbage");
+                run.print("no header\r\n\r\n");
+                assertThat(client.reply().status()).isEqualTo(502);
+            }
+
+            client.begin("GET /half");
+            try (Run run = new Run()) {
+                assertThat(run.variables).containsEntry("REQUEST_URI", "/half");
+                run.print("Content-Type: text/plain\r\n\r\nhalf");
+            }
+            assertThatThrownBy(client::reply).isInstanceOf(EOFException.class);
+        }
+        assertThat(variables("GET /next")).containsEntry("REQUEST_URI", "/next");
+    }
+
+    @Test
+    void aResponseHeadThatIsTooLongGives502AndNothingOfItIsSent() throws IOException {
+        try (RawHttp client = new RawHttp(port)) {
+            client.begin("GET /");
+            try (Run run = new Run()) {
+                run.print("Set-Cookie: a=1\r\nX-Long: " + "x".repeat(60_000));
+                run.print("x".repeat(6_000) + "\r\n\r\nbody");
+
+                Reply reply = client.reply();
+                assertThat(reply.status() + " " + reply.body()).isEqualTo("502 502 Bad Gateway\n");
+                assertThat(reply.headers()).doesNotContainKeys("set-cookie", "x-long");
+            }
+            assertThat(client.ask("GET /inside").body()).isEqualTo("b");
+        }
+    }
+
+    @Test
+    void aBodyThatNoScriptWantsIsDiscardedWithoutParsing() throws IOException {
+        int size = 8 << 20;
+        site.write("big.txt", "x".repeat(size));
+        try (RawHttp client = new RawHttp(port)) {
+            client.begin("GET /big.txt", "Transfer-Encoding: chunked", "Cookie: " + "c".repeat(100_000));
+            assertThat(client.head().header("connection")).isEqualTo("close");
+
+            client.send("not a chunk\r\n");
+
+            assertThat(client.bytes(size).length()).isEqualTo(size);
+        }
+    }
+
+    @Test
+    void aPhpFpmThatHasLeftItsSocketBehindFailsUntilItIsBackAlsoWithoutRequests() throws IOException {
+        UnixDomainSocketAddress socket = UnixDomainSocketAddress.of(directory.resolve("fpm"));
+        ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(socket).close();
+        port = site.serve(site.settings(Optional.empty(), false, Optional.of(socket)));
+
+        assertThat(ask(port, "GET /config.php").status()).isEqualTo(502);
+        await().until(site::isFailing);
+
+        try (ServerSocketChannel back = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            Files.delete(socket.getPath());
+            back.bind(socket);
+            await().until(() -> !site.isFailing() && site.problems().isEmpty());
+        }
+    }
+
+    @Test
+    void aClientThatLeavesFreesItsScript() throws IOException {
+        RawHttp client = new RawHttp(port);
+        client.begin("GET /");
+        try (Run run = new Run()) {
+            client.close();
+
+            assertThat(run.socket.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+
+    @Test
+    void withoutPhpFpmScriptsGive502AndAProblemWhileFilesAreServed() throws IOException {
+        try (RefusingAddress nobody = RefusingAddress.open()) {
+            port = site.serve(site.settings(
+                    Optional.empty(), false, Optional.of(new InetSocketAddress("127.0.0.1", nobody.port()))));
+
+            assertThat(ask(port, "GET /config.php"))
+                    .extracting(Reply::status, Reply::body)
+                    .containsExactly(502, "502 Bad Gateway\n");
+            assertThat(site.problems())
+                    .singleElement()
+                    .asString()
+                    .contains("cannot reach php-fpm at 127.0.0.1:" + nobody.port(), "start php-fpm");
+            assertThat(ask(port, "GET /inside").body()).isEqualTo("b");
+        }
+    }
+}

@@ -1,0 +1,133 @@
+package io.scrimplb.app.fleet;
+
+import io.scrimplb.app.routing.balancer.BalancerCore;
+import io.scrimplb.app.routing.balancer.BalancerExtension;
+import io.scrimplb.app.routing.balancer.FeatureModule;
+
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.fleet.cli.OrchestratorCommand;
+import io.scrimplb.app.fleet.cli.StoreCommand;
+import io.scrimplb.app.core.config.ConfigSection;
+import io.scrimplb.app.fleet.config.DnsSchema;
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.fleet.config.OrchestratorSchema;
+import io.scrimplb.app.fleet.config.ParentsConfig;
+import io.scrimplb.app.fleet.config.ParentsSchema;
+import io.scrimplb.app.fleet.config.StoreConfig;
+import io.scrimplb.app.fleet.config.StoreSchema;
+import io.scrimplb.app.fleet.config.VirtualIpConfig;
+import io.scrimplb.app.fleet.config.VirtualIpSchema;
+import io.scrimplb.app.fleet.vip.VirtualIp;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.fleet.orchestrator.OrchestratorFeature;
+import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
+import io.scrimplb.app.fleet.tree.Parents;
+import io.scrimplb.app.fleet.postgresql.PostgresStore;
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** What larger installations need: DNS, a virtual IP, trees of load balancers, the orchestrator and PostgreSQL. */
+public final class FleetModule implements FeatureModule {
+    @Override
+    public List<ConfigSection> sections() {
+        return List.of(new DnsSchema(), new VirtualIpSchema(), new OrchestratorSchema(), new StoreSchema(), new ParentsSchema());
+    }
+
+    @Override
+    public List<String> commandNames() {
+        return List.of("orchestrator", "store");
+    }
+
+    @Override
+    public CommandSpec command(String name, CommandContext context) {
+        return switch (name) {
+            case "orchestrator" -> OrchestratorCommand.spec(context);
+            case "store" -> StoreCommand.group(context);
+            default -> FeatureModule.super.command(name, context);
+        };
+    }
+
+    @Override
+    public void addTo(BalancerCore balancer) {
+        LoadBalancerConfig settings = balancer.settings();
+        StoreConfig store = settings.section(StoreConfig.class).orElseThrow();
+        if (store.type() == StoreConfig.Type.POSTGRESQL) {
+            balancer.setStore(new PostgresStore(store, balancer.state(), balancer.config(), balancer.peers(), balancer.roster()));
+        }
+        Feature tree = settings.section(ParentsConfig.class).isPresent() ? addParents(balancer) : Feature.NONE;
+        DnsFeature dns = addDns(balancer);
+        Feature virtualIp = virtualIp(balancer, dns);
+        Feature orchestrator = orchestrator(balancer, dns);
+        balancer.add(virtualIp, orchestrator);
+
+        balancer.starting().before(balancer.readiness(), orchestrator);
+        balancer.leaving().first(orchestrator);
+        // Only a load balancer that is still ready knows how long to wait for resolvers.
+        balancer.leaving().before(balancer.readiness(), dns);
+        balancer.leaving().after(balancer.readiness(), virtualIp, Feature.onLeave(dns::awaitResolvers), tree);
+        // The place in DNS and the virtual IP are passed on while the load balancer is still ready.
+        balancer.stopping().first(orchestrator, dns, virtualIp);
+    }
+
+    private static Feature addParents(BalancerCore balancer) {
+        var parents = new Parents(
+                balancer.settings().section(ParentsConfig.class).orElseThrow(),
+                balancer.proxy(),
+                balancer.registry(),
+                balancer.certificates().material().fallback(),
+                balancer.files(),
+                balancer.state().path(),
+                balancer.cluster()::joined,
+                balancer.listen().address());
+        balancer.opening().before(balancer.conditions(), parents);
+        balancer.setSpecTarget(parents::apply);
+        balancer.extend(new BalancerExtension() {
+            @Override
+            public void backendsChanged() {
+                parents.follow();
+            }
+        });
+        return parents;
+    }
+
+    private static DnsFeature addDns(BalancerCore balancer) {
+        var dns = new DnsFeature(balancer.settings(), balancer.cluster()::joined, balancer.peers(), balancer::isReady, balancer.metrics());
+        balancer.add(dns);
+        balancer.extend(new BalancerExtension() {
+            @Override
+            public List<String> portsNotOpen() {
+                return dns.isOpen() ? List.of() : List.of("the DNS port is not open");
+            }
+
+            /** The new process answers queries by now, and the answers here are getting old. */
+            @Override
+            public void replaced() {
+                dns.close();
+            }
+        });
+        return dns;
+    }
+
+    private static Feature virtualIp(BalancerCore balancer, DnsFeature dns) {
+        Optional<VirtualIpConfig> config = balancer.settings().section(VirtualIpConfig.class);
+        return config.isEmpty()
+                ? Feature.NONE
+                : new VirtualIp(config.get(), balancer.peers(), balancer.roster(), dns::canServe, dns::addressesChanged, balancer.proxy().traffic(), balancer.state().path());
+    }
+
+    private static Feature orchestrator(BalancerCore balancer, DnsFeature dns) {
+        var context = new OrchestratorContext(
+                balancer.peers(),
+                balancer.roster(),
+                balancer.cluster()::joined,
+                balancer.status()::now,
+                balancer.conditions(),
+                dns::leaveOut,
+                balancer.healthChecks()::follow,
+                balancer::report,
+                balancer.access()::issue);
+        return new OrchestratorFeature(
+                balancer.config().loaded().config(), context, balancer.proxy().traffic(), balancer::isReady, balancer.metrics());
+    }
+}

@@ -1,0 +1,50 @@
+package io.scrimplb.app.fleet.cli;
+
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+
+import io.scrimplb.app.core.config.LoadRequest;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.fleet.config.OrchestratorConfig;
+import io.scrimplb.app.fleet.config.ParentsConfig;
+import io.scrimplb.membership.Role;
+import java.util.Optional;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code scrimp orchestrator}: a load balancer that orchestrates, opens no port for clients, and that DNS never hands out. */
+public final class OrchestratorCommand {
+    private OrchestratorCommand() {}
+
+    public static CommandSpec spec(CommandContext context) {
+        CommandSpec spec = CommandSpecs.create(
+                "orchestrator",
+                "Adds and removes machines, and gets no clients itself.",
+                "",
+                "Example:  scrimp orchestrator -c orchestrator.json --join INVITATION");
+        ConfigFlags flags = new ConfigFlags(spec)
+                .withJoin(
+                        "What 'scrimp invite --role lb' prints, or a load balancer of the cluster. Default port: 9999. Repeatable")
+                .withAdminAddress();
+        return CommandSpecs.runs(spec, () -> {
+            context.roles().prepare();
+            LoadRequest asked = flags.request(Optional.of(Role.LOAD_BALANCER));
+            LoadedConfig config = context.loader()
+                    .load(new LoadRequest(
+                            asked.file(), asked.role(), asked.overrides().forOrchestrator()));
+            if (config.config().loadBalancer().section(OrchestratorConfig.class).isEmpty()) {
+                throw new CommandFailure(
+                        ExitCode.CONFIGURATION, "load-balancer-config.orchestrator is missing; name its file with -c");
+            }
+            if (config.config().loadBalancer().section(ParentsConfig.class).isPresent()) {
+                throw new CommandFailure(
+                        ExitCode.CONFIGURATION,
+                        "load-balancer-config.parents: an orchestrator on its own takes no requests; remove the key, or run 'scrimp lb'");
+            }
+            context.logWarnings(config);
+            return context.roles().runLoadBalancer(config, false);
+        });
+    }
+}

@@ -1,0 +1,214 @@
+package io.scrimplb.app.fleet.cli;
+
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.fleet.config.StoreConfig;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.routing.balancer.ActiveConfig;
+import io.scrimplb.app.core.store.StoreException;
+import io.scrimplb.app.fleet.database.Database;
+import io.scrimplb.app.fleet.database.Migrations;
+import io.scrimplb.app.core.store.embedded.EmbeddedFiles;
+import io.scrimplb.app.fleet.postgresql.StoreMaintenance;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** {@code scrimp store migrate}, {@code move} and {@code prune}. */
+public final class StoreCommand implements Callable<Integer> {
+    /** A migration may take longer than anything that a load balancer asks. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    private final CommandContext context;
+    private final CommandSpec spec;
+    private final ConfigFlags flags;
+    private final OptionSpec owner = OptionSpec.builder("--owner")
+            .paramLabel("ROLE")
+            .type(String.class)
+            .description("Role that owns the tables. Its password comes from PGPASSWORD or ~/.pgpass. Default: the"
+                    + " user of the store")
+            .build();
+    /** Only for {@code move}. */
+    private @Nullable OptionSpec target;
+    /** Only for {@code prune}. */
+    private @Nullable OptionSpec keepDays;
+
+    private StoreCommand(CommandContext context, String name, String description, String example) {
+        this.context = context;
+        this.spec = CommandSpecs.create(name, description, this, "", "Example:  " + example);
+        this.flags = new ConfigFlags(spec);
+        spec.addOption(owner);
+    }
+
+    public static CommandSpec group(CommandContext context) {
+        StoreCommand migrate = new StoreCommand(
+                context,
+                "migrate",
+                "Makes or upgrades the tables in PostgreSQL, and grants the user of the store the rights that it needs.",
+                "scrimp store migrate --owner scrimp_owner");
+        StoreCommand move = new StoreCommand(
+                context,
+                "move",
+                "Copies the shared configuration with its history from this load balancer's embedded store to"
+                        + " PostgreSQL, or back. You can repeat it.",
+                "scrimp store move --to postgresql --owner scrimp_owner");
+        move.target = OptionSpec.builder("--to")
+                .paramLabel("TYPE")
+                .required(true)
+                .type(StoreConfig.Type.class)
+                .converters(CommandSpecs.checked(StoreCommand::type))
+                .description("postgresql or embedded")
+                .build();
+        move.spec.addOption(move.target);
+        StoreCommand prune = new StoreCommand(
+                context,
+                "prune",
+                "Deletes old revisions from the change log in PostgreSQL. What is in force stays.",
+                "scrimp store prune --keep-days 90 --owner scrimp_owner");
+        prune.keepDays = OptionSpec.builder("--keep-days")
+                .paramLabel("N")
+                .required(true)
+                .type(Integer.class)
+                .converters(CommandSpecs.checked(StoreCommand::days))
+                .description("Keeps the revisions that were current within the last N days")
+                .build();
+        prune.spec.addOption(prune.keepDays);
+        return CommandSpecs.group(
+                        "store",
+                        "Moves the shared configuration to PostgreSQL or back.",
+                        "a command is missing; use 'scrimp store migrate', 'move' or 'prune'",
+                        "",
+                        "Example:  scrimp store move --to postgresql --owner scrimp_owner")
+                .addSubcommand("migrate", migrate.spec)
+                .addSubcommand("move", move.spec)
+                .addSubcommand("prune", prune.spec);
+    }
+
+    private static Integer days(String text) {
+        if (!text.matches("[0-9]{1,5}")) {
+            throw new IllegalArgumentException("use a number of days from 0 to 99999");
+        }
+        return Integer.valueOf(text);
+    }
+
+    private static StoreConfig.Type type(String text) {
+        return switch (text) {
+            case "postgresql" -> StoreConfig.Type.POSTGRESQL;
+            case "embedded" -> StoreConfig.Type.EMBEDDED;
+            default -> throw new IllegalArgumentException("use postgresql or embedded");
+        };
+    }
+
+    @Override
+    public Integer call() throws Exception {
+        LoadBalancerConfig config =
+                context.loader().load(flags.request(Optional.empty())).config().loadBalancer();
+        StoreConfig.Login login = config.section(StoreConfig.class).orElseThrow()
+                .database()
+                .orElseThrow(() -> new CommandFailure(
+                        ExitCode.CONFIGURATION, "no database is configured; set load-balancer-config.store.url"));
+        StoreConfig.Type to = target == null ? null : target.getValue();
+        StateDirectory state = new StateDirectory(config.tls().statePath());
+        try (Connection connection = new Database(asOwner(login)).open("command")) {
+            if (keepDays != null) {
+                long deleted = StoreMaintenance.prune(connection, ActiveConfig.rules(), keepDays.<Integer>getValue());
+                context.out().println("deleted " + deleted + " old revisions");
+            } else if (to == null) {
+                migrate(connection, login);
+            } else if (to == StoreConfig.Type.POSTGRESQL) {
+                toDatabase(connection, login, state);
+            } else {
+                toEmbedded(connection, state);
+            }
+            return ExitCode.OK;
+        } catch (SQLException e) {
+            throw new CommandFailure(ExitCode.FAILURE, login.url() + ": " + Database.reason(e) + advice(e));
+        } catch (IOException e) {
+            throw new CommandFailure(ExitCode.FAILURE, state.path() + ": " + IoErrorText.text(e));
+        } catch (StoreException e) {
+            throw new CommandFailure(ExitCode.FAILURE, "nothing was moved: " + e.getMessage());
+        }
+    }
+
+    private String advice(SQLException failure) {
+        return switch (String.valueOf(failure.getSQLState())) {
+            case "42501" -> "; name the owner of the database with --owner";
+            // The driver has no password, or the server does not take it.
+            case "08004", "28P01" -> String.valueOf(failure.getMessage()).contains("password") ? passwordAdvice() : "";
+            default -> "";
+        };
+    }
+
+    private String passwordAdvice() {
+        return owner.getValue() == null
+                ? "; check load-balancer-config.store.password"
+                : "; the password of --owner comes from PGPASSWORD or ~/.pgpass";
+    }
+
+    private StoreConfig.Login asOwner(StoreConfig.Login login) {
+        String role = owner.getValue();
+        return role == null
+                ? new StoreConfig.Login(login.url(), login.user(), login.password(), TIMEOUT)
+                : new StoreConfig.Login(login.url(), role, Optional.ofNullable(System.getenv("PGPASSWORD")), TIMEOUT);
+    }
+
+    private void migrate(Connection connection, StoreConfig.Login login) throws SQLException {
+        int before = Migrations.apply(connection, login.user());
+        context.out()
+                .println("the tables are " + (before < Migrations.LATEST ? "now" : "already") + " at version "
+                        + Math.max(before, Migrations.LATEST) + ", and " + login.user() + " may use them");
+    }
+
+    private void toDatabase(Connection connection, StoreConfig.Login login, StateDirectory state)
+            throws SQLException, IOException, StoreException {
+        try (EmbeddedFiles files = new EmbeddedFiles(state)) {
+            if (files.current().documents().isEmpty()) {
+                throw new CommandFailure(
+                        ExitCode.FAILURE,
+                        state.path() + " has no documents; run this as the user of a load balancer and with its"
+                                + " state-dir, or start without documents by 'scrimp store migrate'");
+            }
+            migrate(connection, login);
+            report(StoreMaintenance.toDatabase(files, connection, ActiveConfig.rules()), "the database", "postgresql");
+        }
+    }
+
+    private void toEmbedded(Connection connection, StateDirectory state)
+            throws SQLException, IOException, StoreException {
+        if (Files.exists(state.path())) {
+            String user = Files.getOwner(state.path()).getName();
+            if ("root".equals(System.getProperty("user.name")) && !user.equals("root")) {
+                throw new CommandFailure(
+                        ExitCode.FAILURE, "the load balancer could not read files of root; run this as " + user);
+            }
+        }
+        try (EmbeddedFiles files = new EmbeddedFiles(state)) {
+            report(
+                    StoreMaintenance.toEmbedded(connection, files, ActiveConfig.rules()),
+                    state.path().toString(),
+                    "embedded");
+        }
+    }
+
+    private void report(StoreMaintenance.Moved moved, String place, String type) {
+        context.out()
+                .println("copied " + moved.documents() + " documents with " + moved.revisions() + " revisions to "
+                        + place);
+        context.out()
+                .println(
+                        "now set the type of the store to " + type + " and restart each load balancer, this one first");
+    }
+}

@@ -1,0 +1,5 @@
+/** The commands {@code orchestrator} and {@code store}. */
+@NullMarked
+package io.scrimplb.app.fleet.cli;
+
+import org.jspecify.annotations.NullMarked;

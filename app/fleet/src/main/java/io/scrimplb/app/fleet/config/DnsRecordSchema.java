@@ -1,0 +1,98 @@
+package io.scrimplb.app.fleet.config;
+
+import io.scrimplb.app.fleet.config.DnsConfig.FixedRecord;
+import io.scrimplb.app.fleet.config.DnsConfig.RecordType;
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.Values;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The keys of {@code dns.records}. */
+final class DnsRecordSchema {
+    private static final Pattern MX = Pattern.compile("([0-9]{1,5}) +(\\S+)");
+    private static final Pattern CAA = Pattern.compile("(0|128) +([a-z0-9]{1,15}) +\"?([^\"]+)\"?");
+
+    static final Key<String> NAME = Key.of("name", NetworkTypes.EXACT_DOMAIN, "Its full name, which is in the zone.")
+            .mandatory();
+    private static final Key<RecordType> TYPE = Key.of(
+                    "type", ScalarTypes.choice("type", RecordType.class), "Its type.")
+            .mandatory();
+    private static final Key<String> VALUE = Key.of(
+                    "value",
+                    ScalarTypes.TEXT,
+                    "For caa such as 0 issue letsencrypt.org, for cname a name, for mx such as 10 mail.example.com, for"
+                            + " txt the text without quotes.")
+            .mandatory();
+    static final Key<List<Values>> RECORDS = Key.of(
+            "records",
+            new ListType<>("records", ObjectType.optional(NAME, TYPE, VALUE)),
+            "More records of the zone. Give all its name servers the same ones.");
+
+    private DnsRecordSchema() {}
+
+    /** @param withAddresses names that have records anyway */
+    static void check(List<Values> records, Set<String> withAddresses, ProblemList problems) {
+        for (Values record : records) {
+            record.find(TYPE).ifPresent(type -> {
+                try {
+                    if (record.find(VALUE).isPresent()) {
+                        normal(type, record.need(VALUE));
+                    }
+                } catch (BadValueException e) {
+                    problems.add(record, VALUE, String.valueOf(e.getMessage()));
+                }
+                if (type == RecordType.CNAME
+                        && record.is(NAME, name -> withAddresses.contains(name) || count(records, name) > 1)) {
+                    problems.add(record, NAME, "has other records, which DNS does not allow beside a CNAME");
+                }
+            });
+        }
+    }
+
+    private static long count(List<Values> records, String name) {
+        return records.stream().filter(record -> record.is(NAME, name::equals)).count();
+    }
+
+    static FixedRecord toConfig(Values record) {
+        try {
+            return new FixedRecord(record.need(NAME), record.need(TYPE), normal(record.need(TYPE), record.need(VALUE)));
+        } catch (BadValueException e) {
+            throw new IllegalStateException("the record was not checked", e);
+        }
+    }
+
+    private static String normal(RecordType type, String value) throws BadValueException {
+        if (!value.matches("[ -~]+")) {
+            throw new BadValueException("must be printable ASCII");
+        }
+        return switch (type) {
+            case TXT -> value;
+            case CNAME -> NetworkTypes.EXACT_DOMAIN.parse(value);
+            case MX -> {
+                Matcher parts = parts(MX, value, "10 mail.example.com");
+                yield ScalarTypes.integer(0, 65_535).parse(parts.group(1)) + " "
+                        + NetworkTypes.EXACT_DOMAIN.parse(parts.group(2));
+            }
+            case CAA -> {
+                Matcher parts = parts(CAA, value, "0 issue letsencrypt.org");
+                yield parts.group(1) + " " + parts.group(2) + " " + parts.group(3);
+            }
+        };
+    }
+
+    private static Matcher parts(Pattern form, String value, String example) throws BadValueException {
+        Matcher parts = form.matcher(value);
+        if (!parts.matches()) {
+            throw new BadValueException("must have the form " + example);
+        }
+        return parts;
+    }
+}

@@ -1,0 +1,241 @@
+package io.scrimplb.app.fleet.config;
+
+import io.scrimplb.app.core.config.ConfigSection;
+import io.scrimplb.app.core.config.DnsProviderSchema;
+import io.scrimplb.app.core.config.Overrides;
+
+import io.scrimplb.app.model.schema.ConfigNode;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import java.util.Map;
+import java.util.Optional;
+import io.scrimplb.app.core.config.DnsProviderSchema.Provider;
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The keys of {@code dns}. */
+public final class DnsSchema implements ConfigSection {
+    /** Leaves room for the names that are made from it, such as hostmaster.ZONE. */
+    private static final int MAX_ZONE_CHARACTERS = 240;
+
+    private static final int MAX_PUBLIC_ADDRESSES = 8;
+
+    static final ScalarType<InetAddress> REACHABLE = new ScalarType<>("address", text -> {
+        InetAddress address = NetworkTypes.ADDRESS.parse(text);
+        if (address.isAnyLocalAddress() || address.isMulticastAddress()) {
+            throw new BadValueException("clients cannot connect to " + QuotedText.quote(text));
+        }
+        return address;
+    });
+
+    private static final ScalarType<InetSocketAddress> IP_PORT = new ScalarType<>("address:port", text -> {
+        HostPort written = NetworkTypes.HOST_PORT.parse(text);
+        return new InetSocketAddress(NetworkTypes.ADDRESS.parse(written.host()), written.port());
+    });
+
+    static final Key<String> ZONE = Key.of(
+            "zone",
+            NetworkTypes.EXACT_DOMAIN,
+            "The name that leads to the load balancers, such as lb.example.com. Required with address or update.");
+    static final Key<InetSocketAddress> ADDRESS =
+            Key.of("address", IP_PORT, "Where this load balancer answers queries by UDP and TCP, such as 0.0.0.0:53.");
+    static final Key<Duration> TTL = Key.of(
+                    "ttl",
+                    ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1)),
+                    "How long resolvers may keep an answer.")
+            .defaultsTo("10s");
+    static final Key<List<String>> NAMES = Key.of(
+            "names",
+            new ListType<>("domains", NetworkTypes.DOMAIN),
+            "More names in the zone that get the same answers, such as *.lb.example.com.");
+    static final Key<String> SERVER_NAME =
+            Key.of("name", NetworkTypes.EXACT_DOMAIN, "Its host name.").mandatory();
+    static final Key<List<InetAddress>> SERVER_ADDRESSES = Key.of(
+            "addresses", new ListType<>("addresses", REACHABLE), "Its addresses. Required if the name is in the zone.");
+    static final Key<List<Values>> NAME_SERVERS = Key.of(
+            "name-servers",
+            new ListType<>("name servers", ObjectType.withShorthand(SERVER_NAME, SERVER_ADDRESSES)),
+            "The NS records, as in the zone above. Default: ns in front of the zone, with the address at which this"
+                    + " load balancer answers.");
+    static final Key<DnsConfig.Policy> POLICY = Key.of(
+                    "policy",
+                    ScalarTypes.choice("policy", DnsConfig.Policy.class),
+                    "round-robin hands out the load balancers in turn. weighted prefers those with a higher weight and"
+                            + " more idle processor time.")
+            .defaultsTo("round-robin");
+    static final Key<Integer> RATE_LIMIT = Key.of(
+                    "rate-limit",
+                    ScalarTypes.integer(0, 1_000_000),
+                    "Answers per second by UDP to one network (/24 or /56). 0 turns the limit off.")
+            .defaultsTo("200");
+    static final Key<Duration> MAX_STOP_WAIT = Key.of(
+                    "max-stop-wait",
+                    ScalarTypes.duration(Duration.ZERO, Duration.ofMinutes(10)),
+                    "A load balancer that stops leaves the answers and serves on until the ttl is over, but at most"
+                            + " for this time. Set it where address or update is set.")
+            .defaultsTo("12s");
+    static final Key<Boolean> HAND_OUT = Key.of(
+                    "hand-out", ScalarTypes.BOOLEAN, "Whether clients get the address of this load balancer.")
+            .defaultsTo("true");
+    static final Key<List<InetAddress>> PUBLIC_ADDRESSES = Key.of(
+            "public-addresses",
+            new ListType<>("addresses", REACHABLE),
+            "Where clients reach this load balancer. Default: its address in the cluster.");
+    static final Key<Integer> WEIGHT = Key.of(
+                    "weight", ScalarTypes.integer(1, 1000), "Size of this load balancer, for the policy weighted.")
+            .defaultsTo("100");
+
+    private static final Key<Provider> PROVIDER =
+            DnsProviderSchema.providerKey(Provider.BUILT_IN, "How the records are changed.");
+    private static final Key<String> PARENT = Key.of(
+            "zone",
+            NetworkTypes.EXACT_DOMAIN,
+            "The zone at that provider which contains the name, such as example.com. Default: the name itself.");
+    static final Key<Values> UPDATE = Key.of(
+            "update",
+            DnsProviderSchema.object(PROVIDER, PARENT, DnsProviderSchema.COMMAND),
+            "Keeps the A and AAAA records of the name right at another name server.");
+
+    static final Key<Values> DNS = Key.of(
+            "dns",
+            ObjectType.optional(
+                    ZONE,
+                    ADDRESS,
+                    TTL,
+                    NAMES,
+                    DnsRecordSchema.RECORDS,
+                    NAME_SERVERS,
+                    POLICY,
+                    RATE_LIMIT,
+                    MAX_STOP_WAIT,
+                    HAND_OUT,
+                    PUBLIC_ADDRESSES,
+                    WEIGHT,
+                    UPDATE),
+            "Gives clients the addresses of the load balancers that work. A change needs a restart.");
+
+    @Override
+    public Key<Values> key() {
+        return DNS;
+    }
+
+    /** A process that only orchestrates has no port for clients, so it is never handed out. */
+    @Override
+    public Optional<ConfigNode.Mapping> fromFlags(Overrides flags) {
+        ValueOrigin origin = new ValueOrigin.Flag("orchestrator");
+        return flags.onlyOrchestrator()
+                ? Optional.of(ConfigNode.Mapping.of(origin, Map.of(HAND_OUT.name(), ConfigNode.Scalar.of(origin, "false"))))
+                : Optional.empty();
+    }
+
+    @Override
+    public void check(Values dns, Values root, ProblemList problems) {
+        boolean publishesRecords = dns.has(ADDRESS) || dns.has(UPDATE);
+        if (publishesRecords && !dns.has(ZONE)) {
+            problems.add(dns, ZONE, "is required with address or update; write a name such as lb.example.com");
+        }
+        if (!publishesRecords && dns.has(ZONE)) {
+            problems.add(dns, ZONE, "has no effect; add an address such as 0.0.0.0:53 to answer queries, or update");
+        }
+        if (dns.is(PUBLIC_ADDRESSES, addresses -> addresses.size() > MAX_PUBLIC_ADDRESSES)) {
+            problems.add(dns, PUBLIC_ADDRESSES, "has more than " + MAX_PUBLIC_ADDRESSES + " addresses");
+        }
+        if (dns.has(UPDATE) && !dns.has(ADDRESS)) {
+            Stream.of(NAMES, DnsRecordSchema.RECORDS, NAME_SERVERS)
+                    .filter(key -> dns.is(key, list -> !list.isEmpty()))
+                    .forEach(
+                            key -> problems.add(dns, key, "has no effect without address; add these at your provider"));
+        }
+        dns.find(ZONE).ifPresent(zone -> {
+            checkNames(dns, zone, problems);
+            checkRecords(dns, zone, problems);
+        });
+        dns.find(UPDATE).ifPresent(update -> DnsProviderSchema.check(update, PROVIDER, problems));
+    }
+
+    private static void checkNames(Values dns, String zone, ProblemList problems) {
+        if (zone.length() > MAX_ZONE_CHARACTERS) {
+            problems.add(dns, ZONE, "has more than " + MAX_ZONE_CHARACTERS + " characters");
+        }
+        for (String name : dns.find(NAMES).orElse(List.of())) {
+            if (!isIn(name, zone)) {
+                problems.add(dns, NAMES, name + " is not in the zone " + zone + "; point it there with a CNAME record");
+            }
+        }
+        for (Values server : dns.find(NAME_SERVERS).orElse(List.of())) {
+            if (server.is(SERVER_NAME, name -> isIn(name, zone)) && server.is(SERVER_ADDRESSES, List::isEmpty)) {
+                problems.add(server, SERVER_ADDRESSES, "is required, because the name server is in the zone " + zone);
+            }
+        }
+        dns.find(UPDATE)
+                .filter(update -> update.is(PARENT, parent -> !isIn(zone, parent)))
+                .ifPresent(update -> problems.add(update, PARENT, "does not contain the name " + zone));
+    }
+
+    private static void checkRecords(Values dns, String zone, ProblemList problems) {
+        List<Values> records = dns.find(DnsRecordSchema.RECORDS).orElse(List.of());
+        records.stream()
+                .filter(record -> record.is(DnsRecordSchema.NAME, name -> !isIn(name, zone)))
+                .forEach(record ->
+                        problems.add(record, DnsRecordSchema.NAME, "must be a full name in the zone " + zone));
+        Set<String> withAddresses = new HashSet<>(List.of(zone, "ns." + zone));
+        dns.find(NAMES).ifPresent(withAddresses::addAll);
+        dns.find(NAME_SERVERS)
+                .orElse(List.of())
+                .forEach(each -> each.find(SERVER_NAME).ifPresent(withAddresses::add));
+        DnsRecordSchema.check(records, withAddresses, problems);
+    }
+
+    private static boolean isIn(String name, String zone) {
+        return name.equals(zone) || name.endsWith("." + zone);
+    }
+
+    @Override
+    public DnsConfig toConfig(Values dns, Values root) {
+        return new DnsConfig(
+                dns.need(HAND_OUT),
+                dns.need(PUBLIC_ADDRESSES),
+                dns.need(WEIGHT),
+                dns.need(TTL),
+                dns.need(MAX_STOP_WAIT),
+                dns.find(ADDRESS).map(address -> server(dns, address)),
+                dns.find(UPDATE)
+                        .map(update -> new DnsConfig.Update(
+                                dns.need(ZONE),
+                                update.find(PARENT).orElse(dns.need(ZONE)),
+                                DnsProviderSchema.target(update, PROVIDER).orElseThrow())));
+    }
+
+    private static DnsConfig.Server server(Values dns, InetSocketAddress address) {
+        DnsConfig.Policy policy = dns.need(POLICY);
+        return new DnsConfig.Server(
+                address,
+                dns.need(ZONE),
+                dns.need(NAMES),
+                dns.need(DnsRecordSchema.RECORDS).stream()
+                        .map(DnsRecordSchema::toConfig)
+                        .toList(),
+                dns.need(NAME_SERVERS).stream()
+                        .map(each -> new DnsConfig.NameServer(each.need(SERVER_NAME), each.need(SERVER_ADDRESSES)))
+                        .toList(),
+                policy,
+                // Resolvers shuffle an answer, so weights only work by leaving addresses out.
+                policy == DnsConfig.Policy.WEIGHTED ? 1 : 4,
+                dns.need(RATE_LIMIT));
+    }
+}

@@ -1,0 +1,265 @@
+package io.scrimplb.app.fleet.config;
+
+import io.scrimplb.app.core.config.ConfigSection;
+import io.scrimplb.app.core.config.DnsProviderSchema;
+import io.scrimplb.app.core.config.ScrimpSchema;
+
+import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
+import io.scrimplb.app.fleet.config.OrchestratorConfig.Metric;
+import io.scrimplb.app.fleet.config.OrchestratorConfig.ProviderType;
+import io.scrimplb.app.fleet.config.OrchestratorConfig.Rule;
+import io.scrimplb.app.fleet.config.OrchestratorConfig.Timing;
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** The keys of {@code orchestrator}. */
+public final class OrchestratorSchema implements ConfigSection {
+    private static final int MAX_GROUP_SIZE = 100;
+    private static final int MAX_APPLICATIONS = 20;
+
+    private static final ScalarType<Double> NUMBER = new ScalarType<>("number", text -> {
+        if (!text.matches("[0-9]{1,15}(\\.[0-9]{1,15})?")) {
+            throw new BadValueException("must be a number without a unit, such as 70, not " + QuotedText.quote(text));
+        }
+        return Double.valueOf(text);
+    });
+
+    private static final Key<Metric> METRIC = Key.of(
+            "metric",
+            ScalarTypes.choice("metric", Metric.class),
+            "The average of the machines: cpu and memory in percent, requests per second, bandwidth in Mbit/s."
+                    + " p99 is the worst one, in ms.");
+    private static final Key<String> QUERY =
+            Key.of("query", ScalarTypes.TEXT, "Instead of a metric: a query in PromQL that gives one value.");
+    private static final Key<Double> ABOVE = Key.of("above", NUMBER, "A machine is added if any rule is above this.")
+            .mandatory();
+    private static final Key<Double> BELOW = Key.of(
+                    "below", NUMBER, "A machine is removed if all rules are below this.")
+            .mandatory();
+
+    private static final Key<ProviderType> TYPE = Key.of(
+                    "type", ScalarTypes.choice("type", ProviderType.class), "What makes the machines.")
+            .mandatory();
+    private static final Key<String> START = Key.of(
+                    "start",
+                    ScalarTypes.TEXT,
+                    "Shell commands that start the member on a new machine. $JOIN has the flags --join.")
+            .mandatory()
+            .masked();
+    private static final Key<Path> COMMAND =
+            Key.of("command", ScalarTypes.FILE, "For command: is called with add or remove, the name and the term.");
+    private static final Key<URI> URL =
+            Key.of("url", ScalarTypes.URL, "For webhook: gets the orders. For a cloud: its API, if not the usual one.");
+    private static final Key<String> TOKEN = Key.of(
+                    "token", DnsProviderSchema.BEARER, "For a cloud or a webhook: the bearer token.")
+            .masked();
+    private static final Key<String> REGION = Key.of("region", ScalarTypes.TEXT, "For a cloud: region or location.");
+    private static final Key<String> SIZE = Key.of("size", ScalarTypes.TEXT, "For a cloud: size or server type.");
+    private static final Key<String> IMAGE = Key.of("image", ScalarTypes.TEXT, "For a cloud: id of your snapshot.");
+    private static final Key<List<String>> SSH_KEYS =
+            Key.of("ssh-keys", new ListType<>("ids", ScalarTypes.TEXT), "For a cloud: SSH keys for root.");
+    private static final Key<String> NETWORK =
+            Key.of("network", ScalarTypes.TEXT, "For a cloud: id of the VPC or private network.");
+
+    private static final Key<Integer> MIN = Key.of(
+                    "min", ScalarTypes.integer(1, MAX_GROUP_SIZE), "Fewest machines, including your own.")
+            .defaultsTo("1");
+    private static final Key<Integer> MAX = Key.of(
+            "max",
+            ScalarTypes.integer(1, MAX_GROUP_SIZE),
+            "Most machines, including your own and those that start or stop. Without it, nothing is scaled.");
+    private static final Key<List<Values>> RULES = Key.of(
+            "rules",
+            new ListType<>("rules", ObjectType.optional(METRIC, QUERY, ABOVE, BELOW)),
+            "When to add and remove machines. Without rules, there are min machines.");
+    private static final Key<Values> ACTUATOR = Key.of(
+            "actuator",
+            ObjectType.optional(TYPE, START, COMMAND, URL, TOKEN, REGION, SIZE, IMAGE, SSH_KEYS, NETWORK),
+            "How machines are made and removed.");
+    private static final Key<Duration> SUSTAIN = time("sustain", "1m", "How long a reason must last.");
+    private static final Key<Duration> COOL_DOWN =
+            time("cool-down", "5m", "How long the rules wait after a change, and after a change of master.");
+    private static final Key<Duration> JOIN_TIMEOUT =
+            time("join-timeout", "10m", "A new machine that is not ready by then is removed.");
+    private static final Key<Duration> DRAIN_TIME = time(
+            "drain-time",
+            "1m",
+            "How long a machine gets no new clients before it is stopped, and how long it then has to stop. Make it"
+                    + " longer than the TTL in DNS and than timeouts.drain.");
+    private static final Key<Duration> LOST_AFTER =
+            time("lost-after", "10m", "A machine of the orchestrator that is away for so long is removed.");
+
+    private static final Key<String> NAME =
+            Key.of("name", ScalarTypes.NAME, "Name of the application.").mandatory();
+    private static final Key<List<String>> DOMAINS = Key.of(
+            "domains",
+            new ListType<>("domains", NetworkTypes.DOMAIN),
+            "Domains that the join token of a new backend allows. Default: any.");
+    private static final Key<List<Values>> APPLICATIONS = Key.of(
+            "applications",
+            new ListType<>("applications", group(NAME, DOMAINS)),
+            "Applications whose backends are scaled.");
+    private static final Key<String> PRIMARY = Key.of(
+            "primary",
+            ScalarTypes.TEXT,
+            "Host name of the one member that adds and removes machines. Required, unless the store is postgresql or"
+                    + " dry-run is true.");
+    private static final Key<Boolean> DRY_RUN = Key.of(
+                    "dry-run", ScalarTypes.BOOLEAN, "Whether decisions are only told as events.")
+            .defaultsTo("false");
+    private static final Key<URI> PROMETHEUS =
+            Key.of("prometheus", ScalarTypes.URL, "The server that answers the queries of rules.");
+
+    static final Key<Values> ORCHESTRATOR = Key.of(
+            "orchestrator",
+            group(PRIMARY, DRY_RUN, PROMETHEUS, APPLICATIONS),
+            "Adds and removes load balancers and backends. A change needs a restart.");
+
+    @Override
+    public Key<Values> key() {
+        return ORCHESTRATOR;
+    }
+
+    private static Key<Duration> time(String name, String usual, String doc) {
+        return Key.of(name, ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofDays(1)), doc)
+                .defaultsTo(usual);
+    }
+
+    private static ObjectType group(Key<?>... own) {
+        List<Key<?>> keys = new ArrayList<>(
+                List.of(MIN, MAX, RULES, ACTUATOR, SUSTAIN, COOL_DOWN, JOIN_TIMEOUT, DRAIN_TIME, LOST_AFTER));
+        keys.addAll(List.of(own));
+        return new ObjectType(false, keys);
+    }
+
+    @Override
+    public void check(Values all, Values root, ProblemList problems) {
+        boolean database = root.need(ScrimpSchema.LOAD_BALANCER_CONFIG)
+                .is(StoreSchema.STORE, store -> store.is(StoreSchema.TYPE, StoreConfig.Type.POSTGRESQL::equals));
+        if (database && all.has(PRIMARY)) {
+            problems.add(all, PRIMARY, "has no effect with the store postgresql, where a lease decides; remove it");
+        } else if (!database && !all.has(PRIMARY) && !all.is(DRY_RUN, dry -> dry)) {
+            // An orchestrator that hears no other one cannot know whether it is the only one or cut off.
+            problems.add(
+                    all,
+                    PRIMARY,
+                    "is required without the store postgresql; write the host name of the one member that adds and removes machines");
+        }
+        List<Values> applications = all.find(APPLICATIONS).orElse(List.of());
+        if (applications.size() > MAX_APPLICATIONS) {
+            problems.add(all, APPLICATIONS, "has more than " + MAX_APPLICATIONS + " applications");
+        }
+        if (all.has(MAX) || all.has(ACTUATOR) || all.is(RULES, rules -> !rules.isEmpty()) || applications.isEmpty()) {
+            checkGroup(all, all, problems);
+        }
+        Set<String> names = new HashSet<>();
+        for (Values application : applications) {
+            checkGroup(application, all, problems);
+            if (application.is(NAME, name -> !names.add(name))) {
+                problems.add(application, NAME, "is there twice");
+            }
+            for (Values rule : application.find(RULES).orElse(List.of())) {
+                if (rule.is(METRIC, Metric.BANDWIDTH::equals)) {
+                    problems.add(rule, METRIC, "bandwidth is not measured for an application; use a query");
+                }
+            }
+        }
+    }
+
+    private static void checkGroup(Values group, Values all, ProblemList problems) {
+        if (!group.has(MAX)) {
+            problems.add(group, MAX, "is required; write the most machines that you want to pay for");
+        } else if (group.is(MAX, max -> group.is(MIN, min -> min > max))) {
+            problems.add(group, MAX, "is less than min");
+        }
+        if (!group.has(ACTUATOR) && !all.is(DRY_RUN, dry -> dry)) {
+            problems.add(group, ACTUATOR, "is required, unless dry-run is true");
+        }
+        for (Values rule : group.find(RULES).orElse(List.of())) {
+            if (rule.has(METRIC) == rule.has(QUERY)) {
+                problems.add(rule, METRIC, "a rule needs either a metric or a query");
+            } else if (rule.has(QUERY) && !all.has(PROMETHEUS)) {
+                problems.add(rule, QUERY, "needs the key prometheus in orchestrator");
+            }
+            if (rule.is(BELOW, below -> rule.is(ABOVE, above -> below >= above))) {
+                problems.add(rule, BELOW, "must be less than above, or machines would come and go all the time");
+            }
+        }
+        group.find(ACTUATOR).ifPresent(actuator -> checkActuator(actuator, problems));
+    }
+
+    private static void checkActuator(Values actuator, ProblemList problems) {
+        actuator.find(TYPE).ifPresent(type -> {
+            List<Key<?>> needed = switch (type) {
+                case COMMAND -> List.of(COMMAND);
+                case WEBHOOK -> List.of(URL);
+                case PROCESS -> List.of();
+                case DIGITALOCEAN, HETZNER -> List.of(TOKEN, REGION, SIZE, IMAGE);
+            };
+            needed.stream()
+                    .filter(key -> !actuator.has(key))
+                    .forEach(key -> problems.add(actuator, key, "is required with this type"));
+        });
+    }
+
+    @Override
+    public OrchestratorConfig toConfig(Values all, Values root) {
+        List<Group> groups = new ArrayList<>();
+        if (all.has(MAX)) {
+            groups.add(toGroup(all, Optional.empty(), List.of()));
+        }
+        for (Values each : all.need(APPLICATIONS)) {
+            groups.add(toGroup(each, each.find(NAME), each.need(DOMAINS)));
+        }
+        return new OrchestratorConfig(all.find(PRIMARY), all.need(DRY_RUN), all.find(PROMETHEUS), groups);
+    }
+
+    private static Group toGroup(Values group, Optional<String> application, List<String> domains) {
+        return new Group(
+                application,
+                domains,
+                group.need(MIN),
+                group.need(MAX),
+                group.need(RULES).stream()
+                        .map(rule -> new Rule(rule.find(METRIC), rule.find(QUERY), rule.need(ABOVE), rule.need(BELOW)))
+                        .toList(),
+                new Timing(
+                        group.need(SUSTAIN),
+                        group.need(COOL_DOWN),
+                        group.need(JOIN_TIMEOUT),
+                        group.need(DRAIN_TIME),
+                        group.need(LOST_AFTER)),
+                group.find(ACTUATOR).map(OrchestratorSchema::toProvider));
+    }
+
+    private static OrchestratorConfig.Provider toProvider(Values actuator) {
+        return new OrchestratorConfig.Provider(
+                actuator.need(TYPE),
+                actuator.need(START),
+                actuator.find(COMMAND),
+                actuator.find(URL),
+                actuator.find(TOKEN).orElse(""),
+                new OrchestratorConfig.Server(
+                        actuator.find(REGION).orElse(""),
+                        actuator.find(SIZE).orElse(""),
+                        actuator.find(IMAGE).orElse(""),
+                        actuator.need(SSH_KEYS),
+                        actuator.find(NETWORK).orElse("")));
+    }
+}

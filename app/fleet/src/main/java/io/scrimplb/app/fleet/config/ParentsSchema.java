@@ -1,0 +1,146 @@
+package io.scrimplb.app.fleet.config;
+
+import io.scrimplb.app.core.config.ClusterConfig;
+import io.scrimplb.app.core.config.ConfigChecks;
+import io.scrimplb.app.core.config.ConfigSection;
+import io.scrimplb.app.core.config.ConfigWarnings;
+import io.scrimplb.app.core.config.ProviderSchema;
+import io.scrimplb.app.core.config.ScrimpSchema;
+import io.scrimplb.app.core.config.SecretChecks;
+import io.scrimplb.app.core.config.SeedSourceConfig;
+
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.AddressRange;
+import io.scrimplb.membership.PortRange;
+import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.membership.trust.JoinToken;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Optional;
+
+/** The keys of {@code load-balancer-config.parents}. */
+public final class ParentsSchema implements ConfigSection {
+
+    static final Key<String> PROVIDER = Key.of(
+                    "provider", ProviderSchema.PROVIDER_TYPE, "Where the addresses of the parents are stored.")
+            .mandatory();
+    static final Key<Values> PROVIDER_CONFIG =
+            Key.of("provider-config", ProviderSchema.ANY, "Settings of the provider, listed at the end of this page.");
+    static final Key<JoinToken> JOIN_TOKEN = Key.of(
+                    "join-token",
+                    SecretChecks.JOIN_TOKEN,
+                    "Lets this load balancer join the parents' cluster, and limits what it may offer there. 'scrimp token create' makes one on a parent.")
+            .masked();
+    static final Key<String> CLUSTER_SECRET = Key.of(
+                    "cluster-secret",
+                    SecretChecks.SECRET,
+                    "Secret of the parents' cluster, instead of join-token. It gives all rights there.")
+            .masked();
+    static final Key<String> CLUSTER_NAME = Key.of("cluster-name", ScalarTypes.NAME, "Name of the parents' cluster.")
+            .defaultsTo("scrimp");
+    static final Key<InetAddress> BIND_ADDRESS = Key.of(
+            "bind-address",
+            NetworkTypes.ADDRESS,
+            "As bind-address at the top level, for the parents' cluster. If it is set, the ports for parents listen there too.");
+    static final Key<Integer> PORT = Key.of(
+                    "port",
+                    NetworkTypes.BIND_PORT,
+                    "Port of this member in the parents' cluster. If it is in use, the next free one is taken. 0 lets the system choose.")
+            .defaultsTo("10000");
+    static final Key<InetAddress> ADVERTISE_ADDRESS = Key.of(
+            "advertise-address",
+            NetworkTypes.ADDRESS,
+            "Address at which the parents reach this load balancer. Default: as for a backend.");
+    static final Key<PortRange> PORTS = Key.of(
+                    "ports",
+                    NetworkTypes.PORT_RANGE,
+                    "Ports at which the parents reach the applications: one for each version of each application.")
+            .defaultsTo("20000-29999");
+    static final Key<List<AddressRange>> SOURCE_ADDRESSES = Key.of(
+            "source-addresses",
+            new ListType<>("networks", NetworkTypes.NETWORK),
+            "Networks from which the parents connect, if not from their addresses in their cluster. Everybody there can name any client address.");
+
+    static final Key<TunnelMode> TUNNEL = Key.of(
+            "tunnel",
+            ScalarTypes.choice("mode", TunnelMode.class),
+            "As tunnel of a backend: whether the requests of the parents come encrypted through connections that this load balancer makes."
+                    + " Needs join-token or cluster-secret. Default: auto with a join-token, else off.");
+
+    static final Key<Values> PARENTS = Key.of(
+            "parents",
+            ObjectType.optional(
+            PROVIDER,
+            PROVIDER_CONFIG,
+            JOIN_TOKEN,
+            CLUSTER_SECRET,
+            CLUSTER_NAME,
+            BIND_ADDRESS,
+            PORT,
+            ADVERTISE_ADDRESS,
+            PORTS,
+            SOURCE_ADDRESSES,
+            TUNNEL),
+            "Load balancers one level up in a tree. This one announces to them what it serves. A change needs a restart.");
+
+    @Override
+    public Key<Values> key() {
+        return PARENTS;
+    }
+
+    @Override
+    public void check(Values parents, Values root, ProblemList problems) {
+        ConfigChecks checks = new ConfigChecks(problems);
+        checks.checkProvider(parents, PROVIDER, PROVIDER_CONFIG);
+        if (parents.is(PROVIDER, "dummy"::equals)) {
+            problems.add(parents, PROVIDER, "dummy finds no parents; use one of manual, file, s3, http, dns");
+        }
+        new SecretChecks(problems).checkStrength(root, parents, CLUSTER_SECRET);
+        if (parents.has(CLUSTER_SECRET) && parents.has(JOIN_TOKEN)) {
+            problems.add(parents, CLUSTER_SECRET, "is set together with join-token; remove one of the two");
+        }
+        boolean secured = parents.has(CLUSTER_SECRET) || parents.has(JOIN_TOKEN);
+        if (!secured && parents.is(TUNNEL, mode -> mode != TunnelMode.OFF)) {
+            problems.add(
+                    parents,
+                    TUNNEL,
+                    "needs join-token or cluster-secret beside it, so that no stranger poses as a parent; 'scrimp token create'"
+                            + " makes a token on a parent");
+        }
+        checks.checkBindAddress(parents, BIND_ADDRESS, secured);
+    }
+
+    @Override
+    public void warn(Values parents, ConfigWarnings warnings) {
+        parents.find(JOIN_TOKEN).ifPresent(token -> warnings.checkToken(token, parents.path(JOIN_TOKEN)));
+        warnings.checkProxies(parents.path(SOURCE_ADDRESSES), parents.need(SOURCE_ADDRESSES));
+    }
+
+    @Override
+    public ParentsConfig toConfig(Values parents, Values root) {
+        return new ParentsConfig(
+                new ClusterConfig(
+                        parents.find(BIND_ADDRESS),
+                        parents.find(PORT),
+                        parents.need(CLUSTER_NAME),
+                        SecretChecks.secret(root, parents, CLUSTER_SECRET),
+                        Optional.empty(),
+                        parents.find(JOIN_TOKEN),
+                        Optional.empty(),
+                        parents.find(ADVERTISE_ADDRESS),
+                        0),
+                new SeedSourceConfig(
+                        parents.need(PROVIDER),
+                        ProviderSchema.toJson(parents.need(PROVIDER), parents.find(PROVIDER_CONFIG)),
+                        root.need(ScrimpSchema.RESOLVER)),
+                parents.need(PORTS),
+                parents.need(SOURCE_ADDRESSES),
+                parents.find(TUNNEL));
+    }
+}

@@ -1,0 +1,79 @@
+package io.scrimplb.app.fleet.config;
+
+import io.scrimplb.app.core.config.ConfigSection;
+
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.List;
+
+/** The keys of {@code virtual-ip}. */
+public final class VirtualIpSchema implements ConfigSection {
+    private static final ScalarType<VirtualIpConfig.Address> WITH_PREFIX = new ScalarType<>("address/prefix", text -> {
+        int slash = text.indexOf('/');
+        InetAddress ip = DnsSchema.REACHABLE.parse(slash < 0 ? text : text.substring(0, slash));
+        int bits = ip.getAddress().length * Byte.SIZE;
+        return new VirtualIpConfig.Address(
+                ip, slash < 0 ? bits : ScalarTypes.integer(1, bits).parse(text.substring(slash + 1)));
+    });
+
+    private static final ScalarType<String> DEVICE = new ScalarType<>("name", text -> {
+        if (!text.matches("\\w[\\w.-]{0,14}")) {
+            throw new BadValueException(
+                    "must be the name of a network interface such as eth0, not " + QuotedText.quote(text));
+        }
+        return text;
+    });
+
+    static final Key<List<VirtualIpConfig.Address>> ADDRESS = Key.of(
+                    "address",
+                    new ListType<>("addresses", WITH_PREFIX),
+                    "The address, such as 198.51.100.10/24, or several that move together. Load balancers with the"
+                            + " same first address share them.")
+            .mandatory();
+    static final Key<String> INTERFACE =
+            Key.of("interface", DEVICE, "Network interface that gets the address. Can be left out with a hook.");
+    static final Key<Path> HOOK = Key.of(
+            "hook",
+            ScalarTypes.FILE,
+            "Program that moves a floating IP of your provider. Is called with take or release, and the addresses.");
+    static final Key<Integer> PRIORITY = Key.of(
+                    "priority",
+                    ScalarTypes.integer(1, 255),
+                    "If nobody holds the address, the load balancer with the highest priority takes it.")
+            .defaultsTo("100");
+
+    static final Key<Values> VIRTUAL_IP = Key.of(
+            "virtual-ip",
+            ObjectType.optional(ADDRESS, INTERFACE, HOOK, PRIORITY),
+            "An address that moves to another load balancer if its holder fails. A change needs a restart.");
+
+    @Override
+    public Key<Values> key() {
+        return VIRTUAL_IP;
+    }
+
+    @Override
+    public void check(Values values, Values root, ProblemList problems) {
+        if (values.is(ADDRESS, List::isEmpty)) {
+            problems.add(values, ADDRESS, "is empty; write an address such as 198.51.100.10/24");
+        }
+        if (!values.has(INTERFACE) && !values.has(HOOK)) {
+            problems.add(values, INTERFACE, "is required without a hook; 'ip address' lists the interfaces");
+        }
+    }
+
+    @Override
+    public VirtualIpConfig toConfig(Values values, Values root) {
+        return new VirtualIpConfig(
+                values.need(ADDRESS), values.find(INTERFACE), values.find(HOOK), values.need(PRIORITY));
+    }
+}

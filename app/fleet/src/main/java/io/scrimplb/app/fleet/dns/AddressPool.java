@@ -1,0 +1,67 @@
+package io.scrimplb.app.fleet.dns;
+
+import io.scrimplb.app.fleet.config.DnsConfig;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.random.RandomGenerator;
+
+/** The addresses of one family, from which each answer gets some. Not thread-safe. */
+final class AddressPool {
+    private final DnsConfig.Server config;
+    private final RandomGenerator random;
+    private List<Map.Entry<InetAddress, Integer>> entries = List.of();
+    private int turn;
+
+    AddressPool(DnsConfig.Server config, RandomGenerator random) {
+        this.config = config;
+        this.random = random;
+    }
+
+    /** Takes the addresses of a family, with their positive weights. */
+    void use(Map<InetAddress, Integer> all, Class<? extends InetAddress> family) {
+        entries = all.entrySet().stream()
+                .filter(entry -> family.isInstance(entry.getKey()))
+                .sorted(Comparator.comparing(entry -> entry.getKey().getHostAddress()))
+                .toList();
+    }
+
+    List<InetAddress> pick() {
+        int count = Math.min(config.addressesPerAnswer(), entries.size());
+        if (count == 0) {
+            return List.of();
+        }
+        return config.policy() == DnsConfig.Policy.WEIGHTED ? draw(count) : rotate(count);
+    }
+
+    private List<InetAddress> rotate(int count) {
+        turn = (turn + 1) % entries.size();
+        List<InetAddress> picked = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            picked.add(entries.get((turn + i) % entries.size()).getKey());
+        }
+        return picked;
+    }
+
+    /** Draws by weight, without putting back. */
+    private List<InetAddress> draw(int count) {
+        List<Map.Entry<InetAddress, Integer>> left = new ArrayList<>(entries);
+        long total = 0;
+        for (Map.Entry<InetAddress, Integer> entry : left) {
+            total += entry.getValue();
+        }
+        List<InetAddress> picked = new ArrayList<>(count);
+        while (picked.size() < count) {
+            int index = 0;
+            for (long lot = random.nextLong(total); lot >= left.get(index).getValue(); index++) {
+                lot -= left.get(index).getValue();
+            }
+            Map.Entry<InetAddress, Integer> drawn = left.remove(index);
+            total -= drawn.getValue();
+            picked.add(drawn.getKey());
+        }
+        return picked;
+    }
+}

@@ -1,0 +1,200 @@
+package io.scrimplb.app.fleet.dns;
+
+import io.netty.bootstrap.Bootstrap;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.FixedRecvByteBufAllocator;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.DatagramPacket;
+import io.netty.channel.socket.nio.NioChannelOption;
+import io.netty.channel.socket.nio.NioDatagramChannel;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.proxy.transport.FailFastLoops;
+import io.scrimplb.seed.address.HostAddresses;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The sockets of the name server, and the one thread that answers on them. Thread-safe.
+ *
+ * <p>A client takes a UDP response only from the address that it asked, and a socket for all addresses cannot choose its sender. So
+ * each address of the host gets a socket of its own. All sockets can be shared (SO_REUSEPORT), so that a new process answers before the
+ * one that it replaces ends.
+ */
+final class DnsServer implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(DnsServer.class);
+
+    private static final ChannelOption<Boolean> SHARED = NioChannelOption.of(StandardSocketOptions.SO_REUSEPORT);
+    private static final int MAX_UDP_SOCKETS = 256;
+    /** For each socket. A client that lets more than this wait gets no further responses. */
+    private static final WriteBufferWaterMark UNSENT_BYTES = new WriteBufferWaterMark(8 << 10, 16 << 10);
+
+    private final EventLoopGroup loop =
+            new FailFastLoops(1, new DefaultThreadFactory("scrimp-dns", true), NioIoHandler.newFactory());
+    private final InetSocketAddress address;
+    private final List<InetAddress> virtual;
+    private final Zone zone;
+    private final DnsQueryHandler handler;
+    private final DnsTcpHandler connections;
+
+    private final Map<InetAddress, Channel> udp = new HashMap<>();
+    private @Nullable Channel tcp;
+    private boolean closed;
+
+    /**
+     * Opens no socket yet.
+     *
+     * @param virtual addresses that this host has only at times
+     */
+    DnsServer(InetSocketAddress address, List<InetAddress> virtual, Zone zone, DnsQueryHandler handler) {
+        this.address = address;
+        this.virtual = virtual;
+        this.zone = zone;
+        this.handler = handler;
+        this.connections = new DnsTcpHandler(handler, DnsTcpHandler.IDLE);
+    }
+
+    /** Sets the addresses of the load balancers, with their weights. */
+    synchronized void use(Map<InetAddress, Integer> addresses) {
+        if (!closed) {
+            loop.execute(() -> zone.use(addresses));
+        }
+    }
+
+    /** As {@link Zone#useChallenges}. */
+    synchronized void useChallenges(Map<String, String> names) {
+        if (!closed) {
+            loop.execute(() -> zone.useChallenges(names));
+        }
+    }
+
+    /** Tries whether the port is free and permitted, without keeping it. */
+    synchronized void probe() throws IOException {
+        if (!isAway()) {
+            bindUdp(address.getAddress()).close().awaitUninterruptibly();
+        }
+    }
+
+    private boolean isAway() {
+        return virtual.contains(address.getAddress()) && !HostAddresses.has(address.getAddress());
+    }
+
+    /** Opens the sockets that are missing, and closes those of addresses that the host has lost. Blocks briefly. */
+    synchronized void listen() throws IOException {
+        if (closed || isAway()) {
+            return;
+        }
+        if (tcp == null) {
+            tcp = bound(new ServerBootstrap()
+                    .group(loop)
+                    .channelFactory((ChannelFactory<NioServerSocketChannel>) NioServerSocketChannel::new)
+                    .option(SHARED, true)
+                    .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, UNSENT_BYTES)
+                    .childOption(ChannelOption.SO_SNDBUF, UNSENT_BYTES.high())
+                    .childHandler(connections)
+                    .bind(address));
+            log.info("listening on {} for DNS", AddressText.of(address));
+        }
+        if (!udp.containsKey(address.getAddress())) {
+            udp.put(address.getAddress(), bindUdp(address.getAddress()));
+        }
+        if (address.getAddress().isAnyLocalAddress()) {
+            followAddresses();
+        }
+    }
+
+    private void followAddresses() {
+        Set<InetAddress> present = new HashSet<>(HostAddresses.all());
+        present.add(address.getAddress());
+        Map.copyOf(udp).forEach((known, socket) -> {
+            if (!present.contains(known) && !virtual.contains(known)) {
+                udp.remove(known);
+                var unused = socket.close();
+            }
+        });
+        for (InetAddress each : present) {
+            boolean wanted = virtual.contains(each) || (!each.isLinkLocalAddress() && udp.size() < MAX_UDP_SOCKETS);
+            if (wanted && !udp.containsKey(each)) {
+                try {
+                    udp.put(each, bindUdp(each));
+                } catch (IOException e) {
+                    // A new IPv6 address cannot be bound for a second. The next call tries again.
+                    log.debug("{}", e.getMessage());
+                }
+            }
+        }
+    }
+
+    private Channel bindUdp(InetAddress local) throws IOException {
+        return bound(new Bootstrap()
+                .group(loop)
+                .channelFactory((ChannelFactory<NioDatagramChannel>) NioDatagramChannel::new)
+                .option(SHARED, true)
+                .option(ChannelOption.WRITE_BUFFER_WATER_MARK, UNSENT_BYTES)
+                // One byte more, so that a longer query can be told from one that fits.
+                .option(
+                        ChannelOption.RECVBUF_ALLOCATOR,
+                        new FixedRecvByteBufAllocator(DnsQueryHandler.MAX_BYTES + 1).maxMessagesPerRead(64))
+                .handler(new UdpQueries())
+                .bind(local, address.getPort()));
+    }
+
+    private Channel bound(ChannelFuture binding) throws IOException {
+        if (!binding.awaitUninterruptibly().isSuccess()) {
+            throw new IOException("dns.address " + AddressText.of(address) + " cannot be bound ("
+                    + IoErrorText.text(binding.cause())
+                    + "); if another name server such as systemd-resolved has the port, name one address of this host");
+        }
+        return binding.channel();
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
+    }
+
+    private final class UdpQueries extends SimpleChannelInboundHandler<DatagramPacket> {
+        @Override
+        protected void channelRead0(ChannelHandlerContext context, DatagramPacket query) {
+            if (query.sender().getPort() == 0 || !context.channel().isWritable()) {
+                return;
+            }
+            byte[] response = handler.udp(ByteBufUtil.getBytes(query.content()), query.sender(), System.nanoTime());
+            if (response != null) {
+                var unused = context.writeAndFlush(
+                        new DatagramPacket(
+                                context.alloc().directBuffer(response.length).writeBytes(response), query.sender()),
+                        context.voidPromise());
+            }
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            // Strangers can cause this with a sender that cannot be reached. The socket stays open.
+            log.debug("a DNS query got no response: {}", cause.toString());
+        }
+    }
+}

@@ -1,0 +1,362 @@
+package io.scrimplb.app.fleet.dns;
+
+import io.scrimplb.app.core.metrics.Metrics.Descriptor;
+import com.sun.management.OperatingSystemMXBean;
+import io.scrimplb.app.fleet.config.DnsConfig;
+import io.scrimplb.app.core.dnsprovider.TxtStore;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Membership;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.net.InetAddress;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The part of a load balancer in DNS: it reports to others whether it may be handed out, and, if configured, answers queries and keeps records
+ * elsewhere. Thread-safe.
+ */
+public final class DnsService implements AutoCloseable {
+    public static final Descriptor DNS_QUERIES = new Descriptor("scrimp_dns_queries_total", "DNS queries.");
+    public static final Descriptor DNS_ADDRESSES =
+            new Descriptor("scrimp_dns_addresses", "Addresses of load balancers that DNS hands out.");
+
+    /** The topic of its heartbeats. */
+    public static final String TOPIC = "dns";
+
+    private static final Logger log = LoggerFactory.getLogger(DnsService.class);
+
+    private static final Duration TICK = Duration.ofMillis(250);
+    private static final int TICKS_PER_HEARTBEAT = 4;
+    /** Added to the TTL: the time until every name server has left a load balancer out. */
+    private static final Duration SPREADING = Duration.ofSeconds(1);
+    /** A server without answers opens its port this late, so that it takes no queries from a process that it replaces. */
+    private static final long LATEST_OPENING_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** A load balancer whose host has no idle time keeps this percentage of its weight. */
+    private static final int MIN_IDLE_PERCENT = 5;
+
+    private final DnsConfig config;
+    private final Membership cluster;
+    private final BooleanSupplier ready;
+    private final @Nullable DnsServer server;
+    private final @Nullable RecordUpdater updater;
+    private final long stopWaitMillis;
+    private final long startedNanos = System.nanoTime();
+    private final Topic<DnsHeartbeat> topic;
+    private final ChallengeRecords challenges = new ChallengeRecords(System::nanoTime);
+    private final Problems badAnswers = new Problems();
+    private final Problems notBound = new Problems();
+    private final Worker worker = Worker.named("dns-control");
+
+    /** Separate, so that a slow provider holds up no heartbeat. */
+    private final Worker updateWorker = Worker.named("dns-update");
+
+    // Guarded by this.
+    private final LiveBalancers live = new LiveBalancers(startedNanos);
+    /** Until when, by id. */
+    private final Map<String, Long> leftOut = new HashMap<>();
+
+    private List<InetAddress> advertised = List.of();
+    private Map<String, String> answeredChallenges = Map.of();
+    private long ticks;
+    private boolean leaving;
+    private boolean replaced;
+    private boolean ended;
+
+    private volatile Map<InetAddress, Integer> answers = Map.of();
+    private volatile Set<InetAddress> toWrite = Set.of();
+    private volatile double idle = 1;
+    private volatile boolean listening;
+
+    /**
+     * @param virtual the virtual IP addresses of this load balancer, whether it holds them or not
+     * @param cluster says who this member is, also while it is in no cluster and the peers have no view
+     * @param ready whether this load balancer can serve clients
+     */
+    public DnsService(
+            DnsConfig config,
+            List<InetAddress> virtual,
+            Membership cluster,
+            Peers peers,
+            BooleanSupplier ready,
+            Metrics metrics) {
+        this.config = config;
+        this.cluster = cluster;
+        this.ready = ready;
+        this.server = config.server().map(own -> server(own, virtual, metrics)).orElse(null);
+        this.updater = config.update()
+                .map(update -> new RecordUpdater(update, config.ttl()))
+                .orElse(null);
+        Duration ttl = updater == null ? config.ttl() : updater.ttl().plus(SPREADING);
+        this.stopWaitMillis =
+                Math.min(ttl.plus(SPREADING).toMillis(), config.maxStopWait().toMillis());
+        this.topic = peers.topic(TOPIC, DnsHeartbeat.CODEC);
+        if (config.publishesRecords()) {
+            metrics.gauge(DNS_ADDRESSES, () -> answers.size());
+        }
+    }
+
+    private DnsServer server(DnsConfig.Server own, List<InetAddress> virtual, Metrics metrics) {
+        List<InetAddress> self = serverAddresses(
+                own.address().getAddress(),
+                virtual,
+                config.publicAddresses(),
+                cluster.view().self().address().getAddress());
+        Zone zone = new Zone(own, config.ttl(), self, new SplittableRandom());
+        DnsQueryHandler handler = new DnsQueryHandler(
+                zone, new ResponseRateLimit(own.rateLimit(), new SecureRandom().nextLong(), startedNanos));
+        handler.counts()
+                .forEach((result, count) -> metrics.counter(DNS_QUERIES, count::sum, "result", result));
+        return new DnsServer(own.address(), virtual, zone, handler);
+    }
+
+    /** Where resolvers reach a name server that listens at an address. */
+    static List<InetAddress> serverAddresses(
+            InetAddress listening, List<InetAddress> virtual, List<InetAddress> published, InetAddress inCluster) {
+        boolean everywhere = listening.isAnyLocalAddress();
+        if (virtual.contains(listening) || published.contains(listening)) {
+            return List.of(listening);
+        }
+        if (everywhere && !virtual.isEmpty()) {
+            return virtual;
+        }
+        return published.isEmpty() ? List.of(everywhere ? inCluster : listening) : published;
+    }
+
+    private List<InetAddress> publicAddresses(PeerView view) {
+        return config.publicAddresses().isEmpty()
+                ? List.of(view.self().address().getAddress())
+                : config.publicAddresses();
+    }
+
+    /** @throws IOException if the port of the name server is in use or not permitted; the message is one line */
+    public void checkPort() throws IOException {
+        if (server != null) {
+            server.probe();
+        }
+    }
+
+    public void start() {
+        topic.subscribe(Runnable::run, this::received);
+        worker.every(Duration.ZERO, TICK, this::tick);
+        worker.every(Duration.ZERO, TICK.multipliedBy(TICKS_PER_HEARTBEAT), this::measureLoad);
+        worker.every(Duration.ZERO, TICK.multipliedBy(TICKS_PER_HEARTBEAT), this::addressesChanged);
+        RecordUpdater records = updater;
+        if (records != null) {
+            updateWorker.every(TICK, () -> records.reconcile(toWrite, System.nanoTime()));
+        }
+    }
+
+    private synchronized void received(Member from, DnsHeartbeat heartbeat) {
+        if (live.receive(from, heartbeat, System.nanoTime())) {
+            // The newcomer gets a heartbeat at the next tick.
+            ticks = 0;
+        }
+    }
+
+    /**
+     * Takes a load balancer out of the answers of all name servers in the cluster, within a second. It returns by itself, so that a caller
+     * that dies leaves nothing behind; repeat the call to keep it out. If all live load balancers are left out, they are handed out anyway.
+     * Resolvers may keep the address for the TTL. Does not block.
+     *
+     * @param id {@link Member#id}; may be this load balancer
+     * @param time at most 10 minutes. Replaces that of an earlier call on this load balancer, so zero takes that call back
+     */
+    public synchronized void leaveOut(String id, Duration time) {
+        leftOut.put(
+                id,
+                System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.min(time.toMillis(), DnsHeartbeat.MAX_MILLIS)));
+        ticks = 0;
+    }
+
+    /** Takes the records of ACME challenges. All name servers in the cluster answer them within about a second. */
+    public TxtStore challenges() {
+        return challenges;
+    }
+
+    private void tick() {
+        // Outside the lock, because they ask other parts of the program.
+        boolean serves = ready.getAsBoolean();
+        PeerView view = PeerView.of(cluster.view(), List.of());
+        synchronized (this) {
+            if (!ended) {
+                exchange(view, serves, System.nanoTime());
+            }
+        }
+        if (!listening) {
+            addressesChanged();
+        }
+    }
+
+    private void exchange(PeerView view, boolean serves, long now) {
+        List<InetAddress> own = serves && config.handOut() && !leaving ? publicAddresses(view) : List.of();
+        boolean due = ticks++ % TICKS_PER_HEARTBEAT == 0 || !own.equals(advertised) || replaced;
+        advertised = own;
+        DnsHeartbeat heartbeat = heartbeat(own, now);
+        live.receive(view.self(), heartbeat.withStopWait(stopWaitOf(view.self(), now)), now);
+        if (config.publishesRecords()) {
+            decide(view, now);
+        }
+        for (Member member : due ? view.others() : List.<Member>of()) {
+            if (config.publishesRecords() || live.watches(member.id())) {
+                topic.send(member.id(), heartbeat.withStopWait(stopWaitOf(member, now)));
+            }
+        }
+    }
+
+    private long stopWaitOf(Member member, long now) {
+        return live.canSpare(member.id(), now) ? stopWaitMillis : 0;
+    }
+
+    /** Reads files, so it must not hold the lock that {@link #received} needs. */
+    private void measureLoad() {
+        double load = ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getCpuLoad();
+        if (load >= 0) {
+            // Smoothed over about ten heartbeats. Clients follow only after the TTL, so a quick weight would swing.
+            double before = idle;
+            idle = before + (1 - load - before) / 10;
+        }
+    }
+
+    /** @param idle share of the host's processor time, 0 to 1 */
+    static int weight(int configured, double idle) {
+        return configured * Math.max(MIN_IDLE_PERCENT, (int) Math.round(100 * idle));
+    }
+
+    private DnsHeartbeat heartbeat(List<InetAddress> own, long now) {
+        leftOut.values().removeIf(until -> until - now <= 0);
+        Map<String, Long> millis = new HashMap<>();
+        leftOut.forEach((id, until) -> millis.put(id, TimeUnit.NANOSECONDS.toMillis(until - now)));
+        DnsHeartbeat.Duty duty = config.publishesRecords() ? DnsHeartbeat.Duty.WATCHES : DnsHeartbeat.Duty.NONE;
+        if (updater != null && updater.problem().isEmpty()) {
+            duty = DnsHeartbeat.Duty.UPDATES;
+        }
+        return new DnsHeartbeat(own, weight(config.weight(), idle), replaced, duty, 0, millis, challenges.current());
+    }
+
+    private void decide(PeerView view, long now) {
+        live.update(view, now);
+        Map<InetAddress, Integer> next = live.answers();
+        if (!next.keySet().equals(answers.keySet())) {
+            log.info(
+                    "DNS hands out {}",
+                    next.keySet().stream()
+                            .map(InetAddress::getHostAddress)
+                            .sorted()
+                            .toList());
+        }
+        if (server != null && !next.equals(answers)) {
+            server.use(next);
+        }
+        Map<String, String> wanted = live.challenges();
+        if (server != null && !wanted.equals(answeredChallenges)) {
+            server.useChallenges(wanted);
+        }
+        answeredChallenges = wanted;
+        answers = next;
+        boolean settled = live.isSettled(now);
+        badAnswers.set("dns", settled ? live.fault().stream().toList() : List.of());
+        // One that fails has passed the duty on, but tries until it succeeds, which ends its problem.
+        boolean updates = (updater != null && updater.problem().isPresent())
+                || live.updater(view, now)
+                        .filter(member -> member.id().equals(view.self().id()))
+                        .isPresent();
+        toWrite = updates && settled && live.anyLive() && cluster.joined() ? next.keySet() : Set.of();
+    }
+
+    /** Answers at addresses that the host has just got. Blocks briefly. Happens every second anyway. */
+    public void addressesChanged() {
+        if (server == null || (answers.isEmpty() && System.nanoTime() - startedNanos < LATEST_OPENING_NANOS)) {
+            return;
+        }
+        try {
+            server.listen();
+            listening = true;
+            notBound.set(List.of());
+        } catch (IOException e) {
+            if (notBound.get().isEmpty()) {
+                log.warn("{}", e.getMessage());
+                notBound.set("dns", List.of(String.valueOf(e.getMessage())));
+            }
+        }
+    }
+
+    /** Whether the name server has opened its port, or there is none. */
+    public boolean isOpen() {
+        return server == null || listening;
+    }
+
+    /** Whether this load balancer has answers for queries, or is not meant to have any. */
+    public boolean canAnswer() {
+        return server == null || (listening && notBound.get().isEmpty() && !answers.isEmpty());
+    }
+
+    public List<Problem> problems() {
+        List<Problem> problems = new ArrayList<>(badAnswers.get());
+        problems.addAll(notBound.get());
+        if (updater != null) {
+            updater.problem().ifPresent(problems::add);
+        }
+        return problems;
+    }
+
+    /**
+     * Takes this load balancer out of the answers for good.
+     *
+     * @return how long resolvers may still send clients here, within {@code max-stop-wait}; zero if there is nowhere else to send them
+     */
+    public Duration leave() {
+        long millis;
+        synchronized (this) {
+            millis = advertised.isEmpty() ? 0 : live.stopWaitMillis();
+            leaving = true;
+        }
+        tick();
+        return Duration.ofMillis(millis);
+    }
+
+    /**
+     * Sends no more heartbeats and writes no more records. Queries get the last answers until {@link #close}.
+     *
+     * @param successor whether a new process will serve at the same addresses, so that they should stay in the answers
+     */
+    public void detach(boolean successor) {
+        if (successor) {
+            synchronized (this) {
+                replaced = true;
+            }
+            tick();
+        }
+        synchronized (this) {
+            ended = true;
+        }
+        worker.close();
+        updateWorker.close();
+    }
+
+    @Override
+    public void close() {
+        detach(false);
+        if (server != null) {
+            server.close();
+        }
+    }
+}

@@ -1,0 +1,131 @@
+package io.scrimplb.app.fleet.dns;
+
+import io.scrimplb.app.core.dnsprovider.CommandStore;
+import io.scrimplb.app.core.dnsprovider.ProviderStore;
+import io.scrimplb.app.core.dnsprovider.RecordStore;
+
+import io.scrimplb.app.core.config.DnsProvider;
+import io.scrimplb.app.fleet.config.DnsConfig;
+import io.scrimplb.app.core.dnsprovider.RecordStore.RecordSet;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.seed.io.Backoff;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes the addresses of the load balancers to another name server: when they change, again after a failure, and once a minute in case
+ * somebody else has changed the records. One thread calls {@link #reconcile}; any may call the other methods.
+ */
+public final class RecordUpdater {
+    private static final Logger log = LoggerFactory.getLogger(RecordUpdater.class);
+
+    /** Between two writes. Providers allow only a few thousand requests an hour. */
+    static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    static final long REFRESH_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final Backoff RETRY = new Backoff(Duration.ofNanos(PAUSE_NANOS), Duration.ofNanos(REFRESH_NANOS));
+
+    private final DnsConfig.Update config;
+    private final RecordStore store;
+    private final long ttlSeconds;
+
+    /** Empty if it is not known what the name server has. */
+    private Set<InetAddress> written = Set.of();
+
+    private long triedNanos;
+    /** Writes since the last one that succeeded, including that one; 0 before the first. */
+    private int attempts;
+
+    private final Problems problems = new Problems();
+
+    public RecordUpdater(DnsConfig.Update config, Duration ttl) {
+        this(config, ttl, open(config.target()));
+    }
+
+    RecordUpdater(DnsConfig.Update config, Duration ttl, RecordStore store) {
+        this.config = config;
+        this.store = store;
+        this.ttlSeconds = Math.max(ttl.toSeconds(), store.minTtlSeconds());
+    }
+
+    private static RecordStore open(DnsProvider target) {
+        return target instanceof DnsProvider.Command command
+                ? new CommandStore(command.program())
+                : ProviderStore.open(target);
+    }
+
+    /** The TTL of the records. Longer than configured if the provider demands it. */
+    public Duration ttl() {
+        return Duration.ofSeconds(ttlSeconds);
+    }
+
+    /** Why the last write failed. */
+    public Optional<Problem> problem() {
+        return problems.get().stream().findFirst();
+    }
+
+    /**
+     * Writes the records if that is due. Blocks meanwhile.
+     *
+     * @param addresses empty to leave the records as they are, for example because another load balancer keeps them
+     * @param nowNanos of {@link System#nanoTime}
+     */
+    public void reconcile(Set<InetAddress> addresses, long nowNanos) {
+        long waited = nowNanos - triedNanos;
+        if (addresses.isEmpty()) {
+            written = Set.of();
+        } else if (attempts == 0
+                || waited
+                        >= (addresses.equals(written)
+                                ? REFRESH_NANOS
+                                : RETRY.after(attempts).toNanos())) {
+            triedNanos = nowNanos;
+            write(addresses);
+        }
+    }
+
+    private void write(Set<InetAddress> addresses) {
+        try {
+            RecordSet ipv4 = records(addresses, true);
+            RecordSet ipv6 = records(addresses, false);
+            // The name must have an address at every moment.
+            for (RecordSet set : ipv4.addresses().isEmpty() ? List.of(ipv6, ipv4) : List.of(ipv4, ipv6)) {
+                store.replace(set);
+            }
+            if (!addresses.equals(written)) {
+                log.info("updated the DNS records of {}: {} addresses", config.name(), addresses.size());
+            }
+            written = addresses;
+            attempts = 1;
+            problems.set(List.of());
+        } catch (IOException | RuntimeException e) {
+            written = Set.of();
+            attempts++;
+            String message = "the records of " + config.name()
+                    + " cannot be updated, so clients may get old addresses: " + IoErrorText.text(e);
+            if (problem().isEmpty()) {
+                log.warn("{}", message);
+            }
+            problems.set("dns", List.of(message));
+        }
+    }
+
+    private RecordSet records(Set<InetAddress> all, boolean ipv4) {
+        List<InetAddress> addresses = all.stream()
+                .filter(address -> (address instanceof Inet4Address) == ipv4)
+                .sorted(Comparator.comparing(InetAddress::getHostAddress))
+                .toList();
+        return new RecordSet(config.zone(), config.name(), ipv4 ? "A" : "AAAA", ttlSeconds, addresses);
+    }
+}

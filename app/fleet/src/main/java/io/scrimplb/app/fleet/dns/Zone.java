@@ -1,0 +1,244 @@
+package io.scrimplb.app.fleet.dns;
+
+import io.scrimplb.app.fleet.config.DnsConfig;
+import java.net.Inet4Address;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.xbill.DNS.AAAARecord;
+import org.xbill.DNS.ARecord;
+import org.xbill.DNS.CNAMERecord;
+import org.xbill.DNS.DClass;
+import org.xbill.DNS.DNSOutput;
+import org.xbill.DNS.Flags;
+import org.xbill.DNS.MXRecord;
+import org.xbill.DNS.Message;
+import org.xbill.DNS.NSRecord;
+import org.xbill.DNS.Name;
+import org.xbill.DNS.Rcode;
+import org.xbill.DNS.Record;
+import org.xbill.DNS.SOARecord;
+import org.xbill.DNS.Section;
+import org.xbill.DNS.Type;
+
+/**
+ * The records of the one zone that the server answers for. Each name {@code _acme-challenge.DOMAIN} outside of it is a small zone of its own,
+ * so that any domain can delegate just that name. Not thread-safe.
+ */
+final class Zone {
+    /** For the configured name servers, which do not follow the load balancers. */
+    private static final long SERVER_TTL_SECONDS = 3_600;
+
+    private static final int MAX_STRING_BYTES = 255;
+
+    private static final String CHALLENGE_LABEL = "_acme-challenge";
+
+    private final Name apex;
+    private final long ttlSeconds;
+    private final long serverTtlSeconds;
+    private final SOARecord soa;
+    private final List<Record> nameServers = new ArrayList<>();
+    /** Addresses of the name servers in the zone. */
+    private final Map<Name, List<InetAddress>> hosts = new HashMap<>();
+    /** Names that lead to the load balancers. */
+    private final Set<Name> balanced = new HashSet<>();
+    /** All names with records, and those between them and the apex, which must not get NXDOMAIN (RFC 8020). */
+    private final Set<Name> existing = new HashSet<>();
+    /** The names directly above a wildcard. */
+    private final Set<Name> aboveWildcards = new HashSet<>();
+    /**
+     * The records of the configuration, and an empty list for each name above them. Unlike in RFC 4592 they hide no wildcard, or a
+     * record for {@code _acme-challenge.blog} would take the addresses from {@code blog}.
+     */
+    private final Map<Name, List<Record>> fixed = new HashMap<>();
+
+    private final AddressPool ipv4;
+    private final AddressPool ipv6;
+    private boolean empty = true;
+    private List<Record> challenges = List.of();
+
+    /** @param own addresses of the name server if the configuration names none */
+    Zone(DnsConfig.Server config, Duration ttl, List<InetAddress> own, RandomGenerator random) {
+        this.apex = name(config.zone());
+        this.ttlSeconds = ttl.toSeconds();
+        // Resolvers prefer these records to the delegation. The default knows of one server only, so they must not keep
+        // it for long.
+        this.serverTtlSeconds = config.nameServers().isEmpty() ? ttlSeconds : SERVER_TTL_SECONDS;
+        this.ipv4 = new AddressPool(config, random);
+        this.ipv6 = new AddressPool(config, random);
+        List<DnsConfig.NameServer> servers = config.nameServers().isEmpty()
+                ? List.of(new DnsConfig.NameServer("ns." + config.zone(), own))
+                : config.nameServers();
+        for (DnsConfig.NameServer server : servers) {
+            Name name = name(server.name());
+            nameServers.add(new NSRecord(apex, DClass.IN, serverTtlSeconds, name));
+            if (name.subdomain(apex)) {
+                hosts.put(name, server.addresses());
+                exists(name);
+            }
+        }
+        balanced.add(apex);
+        config.names().forEach(name -> balanced.add(name(name)));
+        for (Name name : balanced) {
+            exists(name);
+            if (name.isWild()) {
+                aboveWildcards.add(new Name(name, 1));
+            }
+        }
+        config.records().forEach(this::addFixed);
+        // The zone cannot be transferred, so nobody reads the serial number or the three times after it.
+        this.soa = new SOARecord(
+                apex,
+                DClass.IN,
+                ttlSeconds,
+                name(servers.get(0).name()),
+                name("hostmaster." + config.zone()),
+                1,
+                7_200,
+                1_800,
+                1_209_600,
+                ttlSeconds);
+    }
+
+    private static Name name(String text) {
+        return Name.fromConstantString(text + ".");
+    }
+
+    private void addFixed(DnsConfig.FixedRecord config) {
+        Name name = name(config.name());
+        for (int cut = 0; cut <= name.labels() - apex.labels(); cut++) {
+            fixed.putIfAbsent(new Name(name, cut), new ArrayList<>());
+        }
+        String[] words = config.value().split(" ", 3);
+        Record record = switch (config.type()) {
+            case CNAME -> new CNAMERecord(name, DClass.IN, ttlSeconds, name(config.value()));
+            case MX -> new MXRecord(name, DClass.IN, ttlSeconds, Integer.parseInt(words[0]), name(words[1]));
+            case CAA -> caa(name, Integer.parseInt(words[0]), words[1], words[2]);
+            case TXT -> txt(name, config.value());
+        };
+        fixed.computeIfAbsent(name, unused -> new ArrayList<>()).add(record);
+    }
+
+    /** As bytes, like {@link #txt}, because the constructors of dnsjava take a backslash for an escape and refuse long values. */
+    private Record caa(Name name, int flags, String tag, String value) {
+        DNSOutput data = new DNSOutput();
+        data.writeU8(flags);
+        data.writeCountedString(tag.getBytes(StandardCharsets.US_ASCII));
+        data.writeByteArray(value.getBytes(StandardCharsets.US_ASCII));
+        return Record.newRecord(name, Type.CAA, DClass.IN, ttlSeconds, data.toByteArray());
+    }
+
+    private Record txt(Name name, String value) {
+        DNSOutput data = new DNSOutput();
+        byte[] text = value.getBytes(StandardCharsets.US_ASCII);
+        for (int from = 0; from < text.length; from += MAX_STRING_BYTES) {
+            data.writeCountedString(Arrays.copyOfRange(text, from, Math.min(text.length, from + MAX_STRING_BYTES)));
+        }
+        return Record.newRecord(name, Type.TXT, DClass.IN, ttlSeconds, data.toByteArray());
+    }
+
+    private void exists(Name name) {
+        for (int cut = 0; cut <= name.labels() - apex.labels(); cut++) {
+            existing.add(new Name(name, cut));
+        }
+    }
+
+    /** Sets the addresses of the load balancers, with their positive weights. */
+    void use(Map<InetAddress, Integer> addresses) {
+        ipv4.use(addresses, Inet4Address.class);
+        ipv6.use(addresses, Inet6Address.class);
+        empty = addresses.isEmpty();
+    }
+
+    /** Sets the TXT values of ACME challenges, each with its name. */
+    void useChallenges(Map<String, String> names) {
+        challenges = names.entrySet().stream()
+                .map(each -> txt(name(each.getValue()), each.getKey()))
+                .toList();
+    }
+
+    boolean contains(Name name) {
+        return name.subdomain(apex) || name.getLabelString(0).equalsIgnoreCase(CHALLENGE_LABEL);
+    }
+
+    /** Adds the records and the response code for a name in the zone. */
+    void answer(Name name, int asked, Message response) {
+        // One small set instead of all records (RFC 8482, 4.1).
+        int type = asked == Type.ANY ? Type.A : asked;
+        Name top = name.subdomain(apex) ? apex : name;
+        boolean wildcard = top.equals(apex) && !existing.contains(name) && matchesWildcard(name);
+        List<InetAddress> host = hosts.get(name);
+        List<Record> configured = fixed.getOrDefault(name, List.of()).stream()
+                .filter(record -> record.getType() == type || record.getType() == Type.CNAME)
+                .toList();
+        if (type == Type.TXT && configured.stream().noneMatch(CNAMERecord.class::isInstance)) {
+            Stream.concat(
+                            configured.stream(),
+                            challenges.stream()
+                                    .filter(record -> record.getName().equals(name)))
+                    .forEach(record -> response.addRecord(record, Section.ANSWER));
+        } else if (!configured.isEmpty()) {
+            configured.forEach(record -> response.addRecord(record, Section.ANSWER));
+        } else if (type == Type.A || type == Type.AAAA) {
+            if (wildcard || balanced.contains(name)) {
+                if (empty) {
+                    // Resolvers then ask another server. They would remember an empty answer.
+                    response.getHeader().setRcode(Rcode.SERVFAIL);
+                    return;
+                }
+                add(name, type, ttlSeconds, (type == Type.A ? ipv4 : ipv6).pick(), response);
+            } else if (host != null) {
+                add(name, type, serverTtlSeconds, host, response);
+            }
+        } else if (type == Type.SOA && name.equals(top)) {
+            response.addRecord(soa.withName(top), Section.ANSWER);
+        } else if (type == Type.NS && name.equals(top)) {
+            nameServers.forEach(record -> response.addRecord(record.withName(top), Section.ANSWER));
+        }
+        response.getHeader().setFlag(Flags.AA);
+        if (response.getHeader().getCount(Section.ANSWER) == 0) {
+            response.addRecord(top.equals(apex) ? soa : soa.withName(top), Section.AUTHORITY);
+            if (!wildcard && !name.equals(top) && !hasRecordsAtOrBelow(name)) {
+                response.getHeader().setRcode(Rcode.NXDOMAIN);
+            }
+        }
+    }
+
+    private boolean hasRecordsAtOrBelow(Name name) {
+        return existing.contains(name)
+                || fixed.containsKey(name)
+                || challenges.stream().anyMatch(record -> record.getName().subdomain(name));
+    }
+
+    /** Only a wildcard directly below the nearest name that exists applies (RFC 4592, 3.3.1). */
+    private boolean matchesWildcard(Name name) {
+        if (aboveWildcards.isEmpty()) {
+            return false;
+        }
+        Name above = new Name(name, 1);
+        while (!existing.contains(above)) {
+            above = new Name(above, 1);
+        }
+        return aboveWildcards.contains(above);
+    }
+
+    private static void add(Name name, int type, long ttl, List<InetAddress> addresses, Message response) {
+        for (InetAddress address : addresses) {
+            if (type == Type.A && address instanceof Inet4Address) {
+                response.addRecord(new ARecord(name, DClass.IN, ttl, address), Section.ANSWER);
+            } else if (type == Type.AAAA && address instanceof Inet6Address) {
+                response.addRecord(new AAAARecord(name, DClass.IN, ttl, address), Section.ANSWER);
+            }
+        }
+    }
+}

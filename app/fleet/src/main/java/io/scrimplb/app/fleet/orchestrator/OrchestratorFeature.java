@@ -1,0 +1,145 @@
+package io.scrimplb.app.fleet.orchestrator;
+
+import io.scrimplb.app.fleet.config.DnsConfig;
+import io.scrimplb.app.fleet.config.OrchestratorConfig;
+import io.scrimplb.app.core.config.ScrimpConfig;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.feature.RunningRole;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
+import io.scrimplb.app.fleet.orchestrator.scaling.Orchestrator;
+import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorAgent;
+import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorFigures;
+import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorTopics;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.proxy.telemetry.TrafficCounters;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the {@link Orchestrator} if it is configured, and the {@link OrchestratorAgent} from the first request of an orchestrator on. Until
+ * then no class of them is loaded. Thread-safe.
+ */
+public final class OrchestratorFeature implements Feature {
+    private static final Logger log = LoggerFactory.getLogger(OrchestratorFeature.class);
+    private static final String PATH = "/api/v1/orchestrator";
+
+    private final ScrimpConfig config;
+    private final OrchestratorContext balancer;
+    private final TrafficCounters traffic;
+    private final BooleanSupplier ready;
+
+    private final Metrics metrics;
+    private final Worker worker = Worker.named("orchestrator-agent");
+    private boolean started;
+    private String self = "";
+    private @Nullable OrchestratorAgent agent;
+    private volatile @Nullable Orchestrator orchestrator;
+
+    /** @param ready whether this load balancer can serve clients */
+    public OrchestratorFeature(
+            ScrimpConfig config,
+            OrchestratorContext balancer,
+            TrafficCounters traffic,
+            BooleanSupplier ready,
+            Metrics metrics) {
+        this.config = config;
+        this.balancer = balancer;
+        this.traffic = traffic;
+        this.ready = ready;
+        this.metrics = metrics;
+    }
+
+    @Override
+    public void open(FeatureContext context) {
+        context.addProblems(() -> orchestrator == null ? List.of() : orchestrator.problems());
+        context.addResources(List.of(
+                new Resource("GET", PATH, Access.READ, request -> show()),
+                new Resource("POST", PATH + "/forget", Access.OPERATE, request -> forget())));
+        List.of(OrchestratorTopics.LOAD_REQUEST, OrchestratorTopics.NAMES_REQUEST, OrchestratorTopics.RETIRE)
+                .forEach(topic -> balancer.peers().onDemand(topic, this::startAgent));
+    }
+
+    @Override
+    public synchronized void start() throws StartException {
+        started = true;
+        if (config.loadBalancer().section(OrchestratorConfig.class).isPresent()) {
+            startAgent();
+            try {
+                startOrchestrator(balancer.cluster().get().view().self().id());
+            } catch (IOException e) {
+                throw new StartException(StartException.Kind.FAILED, "orchestrator: " + e.getMessage());
+            }
+
+            OrchestratorFigures.register(
+                    metrics, () -> Objects.requireNonNull(orchestrator).figures());
+            balancer.peers().watch(worker, this::viewChanged);
+        }
+    }
+
+    private synchronized void startAgent() {
+        if (started && agent == null) {
+            agent = new OrchestratorAgent(
+                    balancer, traffic, DnsConfig.of(config.loadBalancer()).handOut(), ready, RunningRole::terminate);
+            agent.start(worker);
+        }
+    }
+
+    private void startOrchestrator(String id) throws IOException {
+        self = id;
+        orchestrator = new Orchestrator(config, self, balancer, Objects.requireNonNull(agent));
+        orchestrator.start();
+    }
+
+    /** A load balancer that moves to another address is a new member. Its orchestrator begins anew, as after a restart. */
+    private synchronized void viewChanged(PeerView view) {
+        if (started && orchestrator != null && !view.self().id().equals(self)) {
+            orchestrator.close();
+            try {
+                startOrchestrator(view.self().id());
+            } catch (IOException e) {
+                log.error("the orchestrator has stopped: {}", e.getMessage());
+            }
+        }
+    }
+
+    private Reply show() {
+        Orchestrator running = orchestrator;
+        return running == null
+                ? Reply.text(404, "this load balancer runs no orchestrator")
+                : Reply.json(200, running.status().getBytes(StandardCharsets.UTF_8));
+    }
+
+    private Reply forget() {
+        Orchestrator running = orchestrator;
+        return running != null && running.forgetAbsent()
+                ? Reply.text(202, "the master no longer waits for load balancers or earlier orders")
+                : Reply.text(409, "this load balancer is not the master; GET " + PATH + " names it");
+    }
+
+    @Override
+    public void leave() {
+        close();
+    }
+
+    @Override
+    public synchronized void close() {
+        started = false;
+        worker.close();
+        if (orchestrator != null) {
+            orchestrator.close();
+        }
+    }
+}

@@ -1,0 +1,87 @@
+package io.scrimplb.app.fleet.orchestrator.actuator;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+
+/**
+ * Runs each machine as a process of this host; Linux only. A variable in their environment marks the processes of a machine. So any
+ * orchestrator of the same user finds them, and a process id that is used again does no harm.
+ */
+final class ProcessActuator implements Actuator {
+    private static final String MARK = "ORCHESTRATED_MACHINE";
+
+    /** As long as the systemd unit waits. */
+    private static final Duration STOP_LIMIT = Duration.ofSeconds(45);
+
+    private final Path directory;
+
+    ProcessActuator(Path directory) {
+        this.directory = directory;
+    }
+
+    @Override
+    public void add(MachineOrder order) throws IOException {
+        ProcessBuilder builder = new ProcessBuilder("sh", "-c", order.start()).inheritIO();
+        builder.redirectInput(Path.of("/dev/null").toFile());
+        Map<String, String> environment = builder.environment();
+        environment.keySet().removeIf(key -> key.startsWith("SCRIMP_") || key.equals("NOTIFY_SOCKET"));
+        environment.putAll(order.environment());
+        environment.put(MARK, order.name());
+        environment.put(
+                "STATE_DIRECTORY",
+                directory.resolve(order.name()).toAbsolutePath().toString());
+        try {
+            builder.start();
+        } catch (IOException e) {
+            throw new OrderRejectedException(e);
+        }
+    }
+
+    @Override
+    public void remove(String name, long term) throws IOException {
+        List<ProcessHandle> processes = ProcessHandle.allProcesses()
+                .filter(each -> isPartOf(each, name))
+                .toList();
+        processes.forEach(ProcessHandle::destroy);
+        try {
+            CompletableFuture.allOf(
+                            processes.stream().map(ProcessHandle::onExit).toArray(CompletableFuture<?>[]::new))
+                    .get(STOP_LIMIT.toSeconds(), TimeUnit.SECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            processes.forEach(ProcessHandle::destroyForcibly);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the wait for " + name + " was interrupted");
+        }
+        if (Files.exists(directory.resolve(name))) {
+            try (Stream<Path> files = Files.walk(directory.resolve(name))) {
+                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.deleteIfExists(file);
+                }
+            }
+        }
+    }
+
+    private static boolean isPartOf(ProcessHandle process, String name) {
+        try {
+            Path file = Path.of("/proc", Long.toString(process.pid()), "environ");
+            return ("\0" + Files.readString(file, StandardCharsets.ISO_8859_1))
+                    .contains("\0" + MARK + "=" + name + "\0");
+        } catch (IOException e) {
+            // It has ended, or it belongs to another user.
+            return false;
+        }
+    }
+}

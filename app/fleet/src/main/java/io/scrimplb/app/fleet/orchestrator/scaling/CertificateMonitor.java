@@ -1,0 +1,163 @@
+package io.scrimplb.app.fleet.orchestrator.scaling;
+
+import io.scrimplb.app.core.certificates.CertificateNames;
+import io.scrimplb.app.core.certificates.CertificateRegistry;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Role;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks the certificates that the load balancers of a share really show to clients. It asks each one for its names, and connects once for
+ * each name. Not thread-safe.
+ */
+final class CertificateMonitor {
+    static final long PERIOD_MILLIS = 60_000;
+
+    /** A message may be lost, and a load balancer does not answer before it is ready. */
+    static final long ASK_AGAIN_MILLIS = 5_000;
+
+    private static final Logger log = LoggerFactory.getLogger(CertificateMonitor.class);
+
+    /** Faults in one message. */
+    private static final int MAX_LISTED = 3;
+
+    /** Gets the certificate that a server shows for a name. Blocks. */
+    interface Probe {
+        X509Certificate shown(InetSocketAddress server, String name) throws IOException;
+    }
+
+    private record Scan(List<String> faults, boolean complete) {}
+
+    private static final class Target {
+        final Member member;
+        long due;
+        boolean asked;
+        boolean scanning;
+        boolean failed;
+        List<String> faults = List.of();
+
+        Target(Member member, long due) {
+            this.member = member;
+            this.due = due;
+        }
+    }
+
+    private final Consumer<String> ask;
+    private final Probe probe;
+    private final Executor blocking;
+    private final Executor owner;
+    private final Map<String, Target> targets = new HashMap<>();
+
+    /**
+     * @param ask asks the load balancer with this id for its names
+     * @param blocking runs the probes
+     * @param owner the thread that calls this object
+     */
+    CertificateMonitor(Consumer<String> ask, Probe probe, Executor blocking, Executor owner) {
+        this.ask = ask;
+        this.probe = probe;
+        this.blocking = blocking;
+        this.owner = owner;
+    }
+
+    /** Asks those that are new in the share, or due. Forgets what it found at those that have left it. */
+    void poll(List<Member> share, long now) {
+        targets.keySet().retainAll(share.stream().map(Member::id).collect(Collectors.toSet()));
+        for (Member member : share) {
+            if (member.role() == Role.LOAD_BALANCER) {
+                Target target = targets.computeIfAbsent(member.id(), id -> new Target(member, now));
+                if (now >= target.due && !target.scanning) {
+                    target.due = now + ASK_AGAIN_MILLIS;
+                    target.asked = true;
+                    ask.accept(member.id());
+                }
+            }
+        }
+    }
+
+    /** Probes the names that a load balancer has sent in response. */
+    void receive(String id, List<ServedName> names, long now) {
+        Target target = targets.get(id);
+        if (target == null || !target.asked) {
+            return;
+        }
+        target.asked = false;
+        target.scanning = true;
+        target.due = now + PERIOD_MILLIS;
+
+        blocking.execute(() -> {
+            Scan scan = scan(target.member.address().getAddress(), names);
+            owner.execute(() -> {
+                target.scanning = false;
+                if (scan.complete() || !scan.faults().isEmpty()) {
+                    target.faults = scan.faults();
+                }
+                // Once: a second failure is hardly chance.
+                if (!scan.complete() && !target.failed) {
+                    target.due = now + ASK_AGAIN_MILLIS;
+                }
+                target.failed = !scan.complete();
+            });
+        });
+    }
+
+    private Scan scan(InetAddress host, List<ServedName> names) {
+        List<String> faults = new ArrayList<>();
+        Set<Integer> failed = new HashSet<>();
+        for (ServedName name : names) {
+            // Otherwise a firewall would cost the time limit for each name.
+            if (!failed.contains(name.port()) && !Thread.currentThread().isInterrupted()) {
+                try {
+                    X509Certificate leaf = probe.shown(new InetSocketAddress(host, name.port()), name.example());
+                    fault(leaf, name.host())
+                            .ifPresent(fault -> faults.add("the certificate for " + name + " " + fault));
+                } catch (IOException | RuntimeException e) {
+                    // No problem of its own: a firewall may well admit clients and not the orchestrator.
+                    failed.add(name.port());
+                    log.debug("no certificate for {} from {}: {}", name, host, e.toString());
+                }
+            }
+        }
+        return new Scan(faults, failed.isEmpty());
+    }
+
+    private static Optional<String> fault(X509Certificate leaf, String host) {
+        return CertificateNames.covers(Set.copyOf(CertificateNames.hosts(leaf)), host)
+                ? CertificateRegistry.dateProblem(leaf, Instant.now())
+                : Optional.of("is for other names");
+    }
+
+    /** What the last scans found; one line for each load balancer with a fault. */
+    Map<String, String> problems() {
+        Map<String, String> problems = new TreeMap<>();
+        for (Target target : targets.values()) {
+            if (!target.faults.isEmpty()) {
+                int more = target.faults.size() - MAX_LISTED;
+                problems.put(
+                        "certificates of " + target.member.name() + "@" + AddressText.of(target.member.address()),
+                        target.faults.stream().limit(MAX_LISTED).collect(Collectors.joining("; "))
+                                + (more > 0 ? "; and " + more + " more" : "")
+                                + ": run 'scrimp doctor' there");
+            }
+        }
+        return problems;
+    }
+}

@@ -1,0 +1,141 @@
+package io.scrimplb.app.fleet.orchestrator.scaling;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import io.scrimplb.app.fleet.config.StoreConfig;
+import io.scrimplb.app.fleet.database.Database;
+import io.scrimplb.app.fleet.database.Migrations;
+import io.scrimplb.app.fleet.database.ReconnectingConnection;
+import io.scrimplb.seed.io.JsonTrees;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Keeps the master's lease and the ledger in one row of PostgreSQL. A write names its term and the version before, so a master that has lost
+ * the lease changes nothing, whatever its clock says. Thread-safe.
+ */
+final class DatabaseLedgerStore implements LedgerStore, AutoCloseable {
+    private static final int SCHEMA_VERSION = 2;
+    private static final long LEASE_MILLIS = 2_000;
+
+    private static final String RENEW = """
+            INSERT INTO scrimp.orchestrator AS o (cluster, term, holder, expires)
+            VALUES (?, 1, ?, clock_timestamp() + ? * interval '1 millisecond')
+            ON CONFLICT (cluster) DO UPDATE
+            SET term = o.term + (o.holder <> excluded.holder)::int, holder = excluded.holder, expires = excluded.expires
+            WHERE o.holder = excluded.holder OR o.expires < clock_timestamp()
+            RETURNING term, serial, ledger""";
+
+    private static final String WRITE = """
+            UPDATE scrimp.orchestrator SET ledger = ?::jsonb, serial = serial + 1
+            WHERE cluster = ? AND holder = ? AND term = ? AND serial = ?""";
+
+    private final JsonTrees json = new JsonTrees();
+    private final ReconnectingConnection connection;
+    private final String cluster;
+    private final String self;
+    private boolean checked;
+
+    // Guarded by this.
+    private Optional<Ledger> read = Optional.empty();
+    private Optional<Ledger> proposed = Optional.empty();
+    private Optional<String> obstacle = Optional.empty();
+    private long askedNanos;
+
+    /** @param self id of this member */
+    DatabaseLedgerStore(StoreConfig.Login login, String cluster, String self) {
+        this.connection = new ReconnectingConnection(new Database(login), "lease");
+        this.cluster = cluster;
+        this.self = self;
+    }
+
+    /** Writes what is proposed, and takes or renews the lease if this is the master. Blocks. Call it at each heartbeat, on one thread. */
+    void renew(boolean master) {
+        Optional<Ledger> writing;
+        synchronized (this) {
+            writing = proposed;
+        }
+        long asked = System.nanoTime();
+        Optional<Ledger> found = Optional.empty();
+        Optional<String> why = Optional.empty();
+        try {
+            if (master) {
+                found = connection.repeatable(open -> exchange(open, writing));
+                why = found.isPresent() ? why : Optional.of("another orchestrator has the lease in the database");
+            }
+        } catch (SQLException e) {
+            checked = false;
+            why = Optional.of("the database cannot be used: " + Database.reason(e));
+        }
+        synchronized (this) {
+            read = found;
+            obstacle = why;
+            askedNanos = asked;
+            if (writing.isPresent()) {
+                proposed = Optional.empty();
+            }
+        }
+    }
+
+    private Optional<Ledger> exchange(Connection open, Optional<Ledger> writing) throws SQLException {
+        if (!checked) {
+            Migrations.require(open, SCHEMA_VERSION);
+            checked = true;
+        }
+        if (writing.isPresent()) {
+            try (PreparedStatement write = open.prepareStatement(WRITE)) {
+                write.setString(1, json.text(writing.get().toJson()));
+                write.setString(2, cluster);
+                write.setString(3, self);
+                write.setLong(4, writing.get().version().term());
+                write.setLong(5, writing.get().version().serial() - 1);
+                write.executeUpdate();
+            }
+        }
+        try (PreparedStatement renew = open.prepareStatement(RENEW)) {
+            renew.setString(1, cluster);
+            renew.setString(2, self);
+            renew.setLong(3, LEASE_MILLIS);
+            try (ResultSet row = renew.executeQuery()) {
+                return row.next() ? Optional.of(ledger(row)) : Optional.empty();
+            }
+        }
+    }
+
+    private Ledger ledger(ResultSet row) throws SQLException {
+        try {
+            Ledger content = Ledger.of(json.readTree(row.getString("ledger")));
+            Ledger.Version version = new Ledger.Version(row.getLong("term"), row.getLong("serial"));
+            return new Ledger(version, content.machines(), content.failures(), content.balancers());
+        } catch (JsonProcessingException | IllegalArgumentException e) {
+            throw new SQLException("the ledger in scrimp.orchestrator is damaged: " + e.getMessage(), e);
+        }
+    }
+
+    private boolean isFresh() {
+        return System.nanoTime() - askedNanos < TimeUnit.MILLISECONDS.toNanos(LEASE_MILLIS);
+    }
+
+    @Override
+    public synchronized Optional<Ledger> held() {
+        return proposed.isEmpty() && isFresh() ? read : Optional.empty();
+    }
+
+    @Override
+    public synchronized void propose(Ledger next) {
+        proposed = Optional.of(next);
+    }
+
+    @Override
+    public synchronized Optional<String> obstacle() {
+        return obstacle.isPresent() || isFresh() ? obstacle : Optional.of("the database does not answer in time");
+    }
+
+    @Override
+    public void close() {
+        connection.close();
+    }
+}

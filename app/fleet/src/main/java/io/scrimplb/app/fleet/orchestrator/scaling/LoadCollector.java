@@ -1,0 +1,109 @@
+package io.scrimplb.app.fleet.orchestrator.scaling;
+
+import io.scrimplb.app.fleet.config.OrchestratorConfig;
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
+import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Role;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Watches the members in this orchestrator's share and reports to the master; on the master, collects the reports. Not thread-safe. */
+final class LoadCollector {
+
+    /** An older report is not used. */
+    private static final long STALE_MILLIS = 5_000;
+
+    private record Sample(LoadReport report, long at) {}
+
+    private final OrchestratorTopics topics;
+    private final OrchestratorContext context;
+    private final OrchestratorAgent agent;
+    private final List<String> applications;
+    private final Map<String, LoadReport> unreported = new HashMap<>();
+    private final Map<String, Sample> reported = new HashMap<>();
+    private Map<String, Map<String, Boolean>> offers = Map.of();
+
+    LoadCollector(
+            OrchestratorContext context,
+            OrchestratorAgent agent,
+            OrchestratorTopics topics,
+            OrchestratorConfig config) {
+        this.topics = topics;
+        this.context = context;
+        this.agent = agent;
+        this.applications = config.groups().stream()
+                .flatMap(group -> group.application().stream())
+                .toList();
+    }
+
+    /** Requests the load of each load balancer of the share. Backends report their load without being asked. */
+    void poll(List<Member> share, String self) {
+
+        for (Member member : share) {
+            if (member.role() == Role.BACKEND) {
+                Map<String, Double> figures =
+                        LoadReport.figuresOf(context.conditions().hostLoad(member.id()));
+                unreported.put(member.id(), new LoadReport(true, true, figures));
+            } else if (member.id().equals(self)) {
+                unreported.put(self, agent.read(applications));
+            } else {
+                topics.loadRequests.send(member.id(), applications);
+            }
+        }
+    }
+
+    void receive(String id, LoadReport report) {
+        unreported.put(id, report);
+    }
+
+    /** Passes on the new reports. Without a master they are dropped, because they would be old when there is one. */
+    void report(Optional<String> master, String self, long now) {
+        var reports = List.copyOf(Map.copyOf(unreported).entrySet());
+        unreported.clear();
+        reported.values().removeIf(taken -> now - taken.at() > STALE_MILLIS);
+        if (master.equals(Optional.of(self))) {
+            reported(reports, now);
+        } else {
+            topics.reports.sendSplit(master.stream().toList(), reports, part -> part);
+        }
+    }
+
+    void reported(List<Map.Entry<String, LoadReport>> reports, long now) {
+        reports.forEach(report -> reported.put(report.getKey(), new Sample(report.getValue(), now)));
+    }
+
+    /** Finds out who offers the applications. Every load balancer knows the results of their health checks. */
+    void refreshOffers() {
+        if (applications.isEmpty()) {
+            return;
+        }
+        AdminStatus status = context.status().get();
+        Map<String, String> ids = new HashMap<>();
+        status.members().forEach(member -> ids.put(member.handle(), member.id()));
+        Map<String, Map<String, Boolean>> found = new HashMap<>();
+        status.applications().stream()
+                .filter(each -> applications.contains(each.name()))
+                .forEach(application -> {
+                    Map<String, Boolean> fit = new HashMap<>();
+                    for (EndpointStatus endpoint : application.endpoints()) {
+                        fit.merge(ids.getOrDefault(endpoint.member(), ""), endpoint.serves(), Boolean::logicalOr);
+                    }
+                    found.put(application.name(), fit);
+                });
+        offers = found;
+    }
+
+    LoadSnapshot snapshot(ClusterView view, Map<String, Double> answers) {
+        Map<String, LoadReport> reports = new HashMap<>();
+        reported.forEach((id, taken) -> reports.put(id, taken.report()));
+        List<Member> present = view.members().stream()
+                .filter(member -> !view.suspected().contains(member.id()))
+                .toList();
+        return new LoadSnapshot(present, reports, offers, answers);
+    }
+}

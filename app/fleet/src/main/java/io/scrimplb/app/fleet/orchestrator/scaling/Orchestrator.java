@@ -1,0 +1,311 @@
+package io.scrimplb.app.fleet.orchestrator.scaling;
+
+import io.scrimplb.app.fleet.config.OrchestratorConfig;
+import io.scrimplb.app.core.config.ScrimpConfig;
+import io.scrimplb.app.fleet.config.StoreConfig;
+import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.routing.status.ClusterEvent;
+import io.scrimplb.app.routing.status.ClusterEvent.Severity;
+import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
+import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Role;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One orchestrator, master or worker. It gives the parts that decide their time, messages, disk and threads. One thread does all that decides;
+ * the database, Prometheus, the providers and the certificates have others, so that they hold up no heartbeat. Thread-safe.
+ */
+public final class Orchestrator implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(Orchestrator.class);
+    private static final int BEATS_PER_ROUND = 4;
+    private static final Duration BEAT = Duration.ofMillis(OrchestratorRoles.BEAT_MILLIS);
+    private static final Duration QUERY_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
+
+    /** Renewed every second. Long enough for a change of master. */
+    private static final Duration OUT_OF_DNS = Duration.ofMinutes(1);
+
+    private final long startedNanos = System.nanoTime();
+    private final OrchestratorTopics topics;
+    private final OrchestratorConfig config;
+    private final OrchestratorContext context;
+    private final OrchestratorAgent agent;
+    private final String self;
+    private final OrchestratorRoles roles = new OrchestratorRoles(now());
+
+    /** Exactly one of the two stores is present. */
+    private final Optional<PrimaryLedgerStore> local;
+
+    private final Optional<DatabaseLedgerStore> database;
+    private final Optional<PrometheusQueries> prometheus;
+    private final ScalingController controller;
+    private final LoadCollector collector;
+    private final Providers providers;
+    private final CertificateMonitor certificates;
+    private final OrchestratorStatus status;
+    private final Worker worker = Worker.named("orchestrator");
+    private final Worker probeWorker = Worker.named("orchestrator-certificates");
+    private final Worker databaseWorker = Worker.named("orchestrator-database");
+    private final Worker queryWorker = Worker.named("orchestrator-prometheus");
+    private long beats;
+
+    private volatile boolean master;
+
+    /**
+     * @param all has the key {@code orchestrator}
+     * @param self the id of this member. With another id, it takes no part
+     * @throws IOException if its file in the state directory cannot be read; the message is one line
+     */
+    public Orchestrator(ScrimpConfig all, String self, OrchestratorContext context, OrchestratorAgent agent)
+            throws IOException {
+        this.config = all.loadBalancer().section(OrchestratorConfig.class).orElseThrow();
+        this.context = context;
+        this.agent = agent;
+        this.self = self;
+        this.topics = new OrchestratorTopics(context.peers());
+        StateDirectory state = new StateDirectory(all.loadBalancer().tls().statePath());
+        StoreConfig store = all.loadBalancer().section(StoreConfig.class).orElseThrow();
+        this.database = store.database()
+                .filter(login -> store.type() == StoreConfig.Type.POSTGRESQL)
+                .map(login -> new DatabaseLedgerStore(login, all.cluster().name(), self));
+        this.local = database.isPresent() ? Optional.empty() : Optional.of(openLocal(new LedgerFile(state)));
+        List<String> queries = config.groups().stream()
+                .flatMap(group -> group.rules().stream())
+                .flatMap(rule -> rule.query().stream())
+                .distinct()
+                .toList();
+        this.prometheus = config.prometheus().map(server -> new PrometheusQueries(server, queries));
+        LedgerStore ledgers = database.isPresent() ? database.get() : local.orElseThrow();
+        this.controller =
+                new ScalingController(config, ledgers, database.isPresent(), new SecureRandom(), this::decided);
+        this.status = new OrchestratorStatus(config.groups());
+        this.certificates = new CertificateMonitor(this::askForNames, new TlsProbe(), probeWorker, worker);
+        this.collector = new LoadCollector(context, agent, topics, config);
+        this.providers = new Providers(
+                config,
+                all.cluster().secret(),
+                context.credentials(),
+                state.path().resolve("machines"));
+    }
+
+    private PrimaryLedgerStore openLocal(LedgerFile file) throws IOException {
+        String name = context.cluster().get().view().self().name();
+        return new PrimaryLedgerStore(config, name, roles, file.read(), file, System::currentTimeMillis);
+    }
+
+    private long now() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedNanos);
+    }
+
+    public void start() {
+        topics.heartbeats.subscribe(worker, this::received);
+        topics.loadResponses.subscribe(worker, (from, report) -> collector.receive(from.id(), report));
+        topics.nameResponses.subscribe(worker, (from, names) -> certificates.receive(from.id(), names, now()));
+        topics.reports.subscribe(worker, (from, reports) -> collector.reported(reports, now()));
+        worker.every(Duration.ZERO, BEAT, this::beat);
+        database.ifPresent(store -> databaseWorker.every(Duration.ZERO, BEAT, () -> store.renew(master)));
+        prometheus.ifPresent(queries -> queryWorker.every(Duration.ZERO, QUERY_INTERVAL, () -> ask(queries)));
+    }
+
+    private void ask(PrometheusQueries queries) {
+        if (master) {
+            queries.ask(this::now);
+        }
+    }
+
+    private void received(Member from, OrchestratorTopics.Heartbeat heartbeat) {
+        roles.receive(from.id(), heartbeat.rank(), now());
+        local.ifPresent(store -> heartbeat.ledger().ifPresent(ledger -> store.receive(heartbeat.rank(), ledger)));
+    }
+
+    private OrchestratorRoles.Rank rank() {
+        return local.map(PrimaryLedgerStore::rank).orElse(OrchestratorRoles.Rank.OTHER);
+    }
+
+    private void beat() {
+        ClusterView view = context.cluster().get().view();
+        if (!context.cluster().get().joined() || !view.self().id().equals(self)) {
+            withdraw();
+            return;
+        }
+        long now = now();
+        boolean round = beats++ % BEATS_PER_ROUND == 0;
+        PeerView peers = PeerView.of(view, List.of());
+        roles.tick(peers, rank(), now);
+        local.ifPresent(store -> store.tick(now));
+        boolean fresh = roles.isMaster() && !master;
+        master = roles.isMaster();
+        Set<String> orchestrators = roles.orchestrators();
+        // Load balancers that have not shown to be orchestrators get fewer heartbeats.
+        topics.heartbeats.send(
+                peers.otherIds().stream()
+                        .filter(id -> round || !roles.isSettled() || orchestrators.contains(id))
+                        .toList(),
+                new OrchestratorTopics.Heartbeat(rank(), local.map(PrimaryLedgerStore::copy)));
+        context.divideChecks().accept(orchestrators, Set.copyOf(roles.workers()));
+        List<Member> share = view.members().stream()
+                .filter(member -> round && roles.owns(member.id()))
+                .toList();
+        if (round) {
+            collector.poll(share, self);
+            certificates.poll(share, now);
+        }
+        collector.report(roles.master(), self, now);
+        if (master) {
+            lead(view, round, fresh, now);
+        }
+        if (round) {
+            publish(view, peers, share, now);
+        }
+    }
+
+    /** Otherwise it would keep the lease in the database, and go on saying that it is the master. */
+    private void withdraw() {
+        master = false;
+        status.withdraw();
+        context.divideChecks().accept(Set.of(), Set.of());
+    }
+
+    private void askForNames(String id) {
+        if (id.equals(self)) {
+            agent.names().ifPresent(names -> certificates.receive(self, names, now()));
+        } else {
+            topics.nameRequests.send(id, "{}");
+        }
+    }
+
+    /** @param fresh whether this member has just become the master */
+    private void lead(ClusterView view, boolean round, boolean fresh, long now) {
+        if (fresh) {
+            emit(new ClusterEvent(
+                    Severity.INFO, "master-elected", "orchestrator", view.self().name() + " is the master"));
+        }
+        if (round || fresh) {
+            collector.refreshOffers();
+            retire(view);
+        }
+        Map<String, Double> answers =
+                prometheus.map(queries -> queries.values(now)).orElse(Map.of());
+        controller.tick(collector.snapshot(view, answers), now).ifPresent(call -> {
+            var unused = Worker.runOnce("orchestrator-call", () -> {
+                Scaler.Outcome outcome = providers.call(call, view);
+                worker.execute(() -> controller.finished(outcome));
+            });
+        });
+        // A load balancer that was removed on purpose must not make changes provisional, or keep a drain from ending.
+        controller.ledger().machines().stream()
+                .filter(machine -> machine.state().compareTo(State.REMOVING) >= 0 && !config.dryRun())
+                .forEach(machine -> context.roster().forget(machine.name()));
+    }
+
+    /** Takes clients away from the machines that are on their way out. Repeated, because messages may be lost. */
+    private void retire(ClusterView view) {
+        Map<String, State> states = new HashMap<>();
+        controller.ledger().machines().forEach(machine -> states.put(machine.name(), machine.state()));
+        List<String> ids = new ArrayList<>();
+        for (Member member : view.members()) {
+            State state = states.getOrDefault(member.name(), State.RUNNING);
+            if (state.compareTo(State.RUNNING) > 0 && !config.dryRun()) {
+                if (member.role() == Role.LOAD_BALANCER) {
+                    context.leaveOutOfDns().accept(member.id(), OUT_OF_DNS);
+                }
+                if (member.role() == Role.BACKEND || state != State.DRAINING) {
+                    ids.add(member.id());
+                }
+            }
+        }
+        if (!ids.isEmpty()) {
+            topics.retirements.broadcast(ids);
+            agent.retire(ids);
+        }
+    }
+
+    private void decided(ClusterEvent event) {
+        status.count(event.kind());
+        emit(event);
+    }
+
+    private void emit(ClusterEvent event) {
+        if (event.severity() == Severity.INFO) {
+            log.info("{}: {}", event.object(), event.message());
+        } else {
+            log.warn("{}: {}", event.object(), event.message());
+        }
+        context.events().accept(event);
+    }
+
+    private void publish(ClusterView view, PeerView peers, List<Member> share, long now) {
+        Map<String, String> found = new HashMap<>(certificates.problems());
+        local.flatMap(PrimaryLedgerStore::diskProblem).ifPresent(text -> found.put("orchestrator", text));
+        Optional<OrchestratorStatus.Leading> leading = Optional.empty();
+        if (master) {
+            if (config.primary().isPresent() && roles.primaries().size() > 1) {
+                found.put("orchestrator.primary", severalPrimaries(peers));
+            }
+            controller.obstacle().ifPresent(text -> found.put("orchestrator", text));
+            prometheus.flatMap(PrometheusQueries::problem).ifPresent(text -> found.put("prometheus", text));
+            found.putAll(controller.problems(now));
+            leading = Optional.of(new OrchestratorStatus.Leading(controller, collector.snapshot(view, Map.of())));
+        }
+        status.publish(roles, view, share, leading, found);
+    }
+
+    private String severalPrimaries(PeerView peers) {
+        return roles.primaries().stream().map(peers.displayNames()::get).collect(Collectors.joining(" and "))
+                + " take themselves for the primary, and only the master acts; give each host a name of its own, and"
+                + " all orchestrators the same primary";
+    }
+
+    /** The JSON of {@code /api/v1/orchestrator}; at most a second old. */
+    public String status() {
+        return status.status();
+    }
+
+    public List<Problem> problems() {
+        return status.problems();
+    }
+
+    public OrchestratorFigures figures() {
+        return status.figures();
+    }
+
+    /** Stops waiting for load balancers and orders that are away. Returns false, and does nothing, unless this is the master. */
+    public boolean forgetAbsent() {
+        boolean leads = master;
+        if (leads) {
+            worker.execute(() -> {
+                local.ifPresent(PrimaryLedgerStore::skipWait);
+                controller.forgetAbsent();
+            });
+        }
+        return leads;
+    }
+
+    /** Does not wait for a call of a provider, and does not interrupt it. The next master finds the machine in the ledger. */
+    @Override
+    public void close() {
+        // A heartbeat that is under way would undo the withdrawal.
+        worker.close(CLOSE_LIMIT);
+        withdraw();
+        List.of(probeWorker, databaseWorker, queryWorker).forEach(Worker::close);
+        database.ifPresent(DatabaseLedgerStore::close);
+    }
+}

@@ -1,0 +1,130 @@
+package io.scrimplb.app.fleet.orchestrator.scaling;
+
+import io.scrimplb.app.fleet.config.OrchestratorConfig.Metric;
+import io.scrimplb.app.routing.traffic.TrafficLoad;
+import io.scrimplb.app.fleet.orchestrator.actuator.MachineOrder;
+import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
+import io.scrimplb.app.routing.condition.HostLoadMeter;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.telemetry.ListenerCounters;
+import io.scrimplb.proxy.telemetry.TrafficCounters;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The part of every load balancer, with or without the key {@code orchestrator}: it reports load and names, and drains. Thread-safe. */
+public final class OrchestratorAgent {
+
+    private static final Logger log = LoggerFactory.getLogger(OrchestratorAgent.class);
+    private static final int MAX_APPLICATIONS = 20;
+
+    /** Rates over a shorter time are mostly chance. */
+    private static final long MIN_PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private final HostLoadMeter meter = new HostLoadMeter();
+    private final OrchestratorContext context;
+    private final TrafficCounters traffic;
+    private final boolean capacity;
+    private final BooleanSupplier ready;
+    private final Runnable stop;
+    private Map<String, Double> rates = Map.of();
+    private long measuredNanos = System.nanoTime();
+    private long bytes;
+    private boolean stopping;
+
+    /**
+     * @param capacity whether clients are sent to this load balancer
+     * @param stop begins to stop the process as the signal TERM does; must not block
+     */
+    public OrchestratorAgent(
+            OrchestratorContext context,
+            TrafficCounters traffic,
+            boolean capacity,
+            BooleanSupplier ready,
+            Runnable stop) {
+        this.context = context;
+        this.traffic = traffic;
+        this.capacity = capacity;
+        this.ready = ready;
+        this.stop = stop;
+        this.bytes = bytes();
+    }
+
+    /** Answers the orchestrators on a worker, until that closes. */
+    public void start(Executor worker) {
+        OrchestratorTopics topics = new OrchestratorTopics(context.peers());
+        topics.loadRequests.subscribe(
+                worker,
+                (from, applications) -> topics.loadResponses.send(
+                        from.id(),
+                        read(applications.stream().limit(MAX_APPLICATIONS).toList())));
+        topics.nameRequests.subscribe(
+                worker, (from, empty) -> names().ifPresent(names -> topics.nameResponses.send(from.id(), names)));
+        topics.retirements.subscribe(worker, (from, ids) -> retire(ids));
+    }
+
+    /** Empty unless this load balancer is ready, because it may still wait for its certificates. */
+    Optional<List<ServedName>> names() {
+        return ready.getAsBoolean() ? Optional.of(ServedName.of(context.status().get())) : Optional.empty();
+    }
+
+    /** Sends no more requests to these backends, and stops if this member is among the ids. Only for machines of the orchestrator. */
+    synchronized void retire(List<String> ids) {
+        ClusterView view = context.cluster().get().view();
+        for (Member member : view.members()) {
+            if (!ids.contains(member.id()) || !MachineOrder.isName(member.name())) {
+                continue;
+            }
+            if (member.role() == Role.BACKEND) {
+                context.conditions().retire(member);
+            } else if (member.id().equals(view.self().id()) && !stopping) {
+                stopping = true;
+                log.info("the orchestrator removes this machine");
+                stop.run();
+            }
+        }
+    }
+
+    synchronized LoadReport read(List<String> applications) {
+        measureRates();
+        Map<String, Double> figures = new HashMap<>(rates);
+        TrafficLoad.measure(traffic, applications).forEach((name, load) -> {
+            figures.put(LoadReport.key(name, Metric.REQUESTS), load.requestsPerSecond());
+            figures.put(LoadReport.key(name, Metric.CONNECTIONS), (double) load.inFlight());
+            figures.put(LoadReport.key(name, Metric.P99), 1e3 * load.p99Seconds());
+        });
+        // Idle connections of clients count for a load balancer, but not for an application.
+        long connections = traffic.listeners().stream()
+                .mapToLong(ListenerCounters::connections)
+                .sum();
+        figures.put(LoadReport.key("", Metric.CONNECTIONS), (double) connections);
+        return new LoadReport(capacity, ready.getAsBoolean(), figures);
+    }
+
+    private void measureRates() {
+        long now = System.nanoTime();
+        if (now - measuredNanos >= MIN_PERIOD_NANOS) {
+            long total = bytes();
+            double megabits = Math.max(0, total - bytes) * 8 / 1e6;
+            Map<String, Double> fresh = LoadReport.figuresOf(meter.measure());
+            fresh.put(LoadReport.key("", Metric.BANDWIDTH), megabits / ((now - measuredNanos) / 1e9));
+            rates = fresh;
+            bytes = total;
+            measuredNanos = now;
+        }
+    }
+
+    private long bytes() {
+        return traffic.listeners().stream()
+                .mapToLong(each -> each.bytesIn() + each.bytesOut())
+                .sum();
+    }
+}

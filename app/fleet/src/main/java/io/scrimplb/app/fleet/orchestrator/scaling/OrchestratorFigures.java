@@ -1,0 +1,64 @@
+package io.scrimplb.app.fleet.orchestrator.scaling;
+
+import io.scrimplb.app.core.metrics.Metrics.Descriptor;
+import io.scrimplb.app.core.metrics.Metrics;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * An orchestrator at one moment.
+ *
+ * @param term that actuators get; 0 unless it is a master that has acted
+ * @param groups by name; empty unless it is the master
+ * @param decisions how many it has told, by the kind of their event
+ */
+public record OrchestratorFigures(
+        boolean master, long term, Map<String, Machines> groups, Map<String, Long> decisions) {
+    private static final Descriptor ORCHESTRATOR_MASTER =
+            new Descriptor("scrimp_orchestrator_master", "1 on the master, 0 on the other orchestrators.");
+    private static final Descriptor ORCHESTRATOR_TERM = new Descriptor(
+            "scrimp_orchestrator_term", "The term that actuators get. Grows with each master that acts; 0 on workers.");
+    private static final Descriptor ORCHESTRATOR_DECISIONS =
+            new Descriptor("scrimp_orchestrator_decisions_total", "Decisions of this orchestrator as the master.");
+    private static final Descriptor MACHINES_WANTED = new Descriptor(
+            "scrimp_orchestrator_machines_wanted",
+            "Machines that a group should have after its next step, within min and max. Only on the master.");
+    private static final Descriptor MACHINES_PRESENT = new Descriptor(
+            "scrimp_orchestrator_machines_present",
+            "Machines of a group that are in the cluster and not on their way out. Only on the master.");
+
+    /** @param present without those that are on their way out */
+    public record Machines(int wanted, int present) {}
+
+    /** Shown from the start. Otherwise, Prometheus does not see the first decision of each kind as an increase. */
+    private static final List<String> DECISIONS = List.of(
+            "machine-ordered",
+            "machine-joined",
+            "machine-draining",
+            "machine-removed",
+            "machine-lost",
+            "machine-failed",
+            "scaling-limited",
+            "scaling-dry-run");
+
+    /** Adds the meters of an orchestrator. Only the master has series for machines, so that a sum over the cluster counts each one once. */
+    public static void register(Metrics metrics, Supplier<OrchestratorFigures> source) {
+        metrics.gauge(ORCHESTRATOR_MASTER, () -> source.get().master() ? 1 : 0);
+        metrics.gauge(ORCHESTRATOR_TERM, () -> source.get().term());
+        metrics.gauges(MACHINES_WANTED, "group", () -> source.get().byGroup(Machines::wanted));
+        metrics.gauges(MACHINES_PRESENT, "group", () -> source.get().byGroup(Machines::present));
+        DECISIONS.forEach(kind -> metrics.counter(
+                ORCHESTRATOR_DECISIONS,
+                () -> source.get().decisions().getOrDefault(kind, 0L),
+                "event",
+                kind));
+    }
+
+    private Map<String, Integer> byGroup(Function<Machines, Integer> count) {
+        return groups.entrySet().stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, group -> count.apply(group.getValue())));
+    }
+}

@@ -1,0 +1,155 @@
+package io.scrimplb.app.fleet.orchestrator.scaling;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
+import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.Machine;
+import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
+import io.scrimplb.seed.io.JsonTrees;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+
+/** What an orchestrator shows of itself: its status, problems and metrics. Its thread writes, any thread reads. */
+final class OrchestratorStatus {
+    /** An obstacle that ends sooner is part of an ordinary change of master. */
+    private static final Duration GRACE = Duration.ofSeconds(5);
+
+    private static final Published IDLE =
+            new Published("{\"role\":\"worker\",\"workers\":[],\"share\":[]}", List.of(), false, 0, Map.of());
+
+    private final JsonTrees json = new JsonTrees();
+    private final List<Group> groups;
+    private final Map<String, Long> decisions = new ConcurrentHashMap<>();
+
+    /** Without messages, so that the grace time of a subject does not begin again when its message changes. */
+    private final Problems troubled = new Problems();
+
+    private volatile Published published;
+
+    private record Published(
+            String status,
+            List<Problem> problems,
+            boolean master,
+            long term,
+            Map<String, OrchestratorFigures.Machines> machines) {}
+
+    /** What only a master has. */
+    record Leading(ScalingController controller, LoadSnapshot snapshot) {}
+
+    OrchestratorStatus(List<Group> groups) {
+        this.groups = groups;
+        this.published = IDLE;
+    }
+
+    /** The orchestrator takes no part now. */
+    void withdraw() {
+        troubled.set(List.of());
+        published = IDLE;
+    }
+
+    /** @param kind of an event */
+    void count(String kind) {
+        decisions.merge(kind, 1L, Long::sum);
+    }
+
+    /** @param found the problems, by their object */
+    void publish(
+            OrchestratorRoles roles,
+            ClusterView view,
+            List<Member> share,
+            Optional<Leading> leading,
+            Map<String, String> found) {
+        long term = leading.map(master -> master.controller().ledger().version().term())
+                .orElse(0L);
+        ObjectNode shown = json.createObjectNode();
+        shown.put("role", leading.isPresent() ? "master" : "worker");
+        roles.master().flatMap(view::member).ifPresent(member -> shown.put("master", member.name()));
+        ArrayNode workers = shown.putArray("workers");
+        roles.workers().forEach(id -> view.member(id).ifPresent(member -> workers.add(member.name())));
+        share.stream().map(Member::name).forEach(shown.putArray("share")::add);
+        leading.ifPresent(master -> describe(master.controller(), shown));
+        troubled.set(found.keySet().stream()
+                .sorted()
+                .map(object -> new Problem(object, ""))
+                .toList());
+        List<Problem> problems = troubled.get().stream()
+                .map(each -> new Problem(each.subject(), found.getOrDefault(each.object(), ""), each.since()))
+                .toList();
+        published = new Published(
+                json.text(shown),
+                problems,
+                leading.isPresent(),
+                term,
+                leading.map(this::machines).orElse(Map.of()));
+    }
+
+    private static void describe(ScalingController controller, ObjectNode shown) {
+        controller.obstacle().ifPresent(text -> shown.put("obstacle", text));
+        shown.put("fencing-term", controller.ledger().version().term());
+        shown.set("machines", controller.ledger().toJson().path("machines"));
+        ArrayNode groups = shown.putArray("groups");
+        controller
+                .demands()
+                .forEach((name, demand) -> groups.addObject()
+                        .put("name", name)
+                        .put("wants", demand.kind().name().toLowerCase(Locale.ROOT))
+                        .put("reason", demand.reason()));
+    }
+
+    private Map<String, OrchestratorFigures.Machines> machines(Leading master) {
+        Set<String> leaving = master.controller().ledger().machines().stream()
+                .filter(machine -> machine.state().compareTo(State.RUNNING) > 0)
+                .map(Machine::name)
+                .collect(Collectors.toSet());
+        Map<String, Demand> demands = master.controller().demands();
+        Map<String, OrchestratorFigures.Machines> machines = new HashMap<>();
+        for (Group group : groups) {
+            int present = (int) master.snapshot().membersOf(group).stream()
+                    .filter(member -> !leaving.contains(member.name()))
+                    .count();
+            Demand demand = demands.get(group.name());
+            int wanted = wanted(group, present, demand == null ? Demand.Kind.UNKNOWN : demand.kind());
+            machines.put(group.name(), new OrchestratorFigures.Machines(wanted, present));
+        }
+        return machines;
+    }
+
+    /** The rules ask for one step at a time. */
+    static int wanted(Group group, int present, Demand.Kind demand) {
+        int step = switch (demand) {
+            case MORE -> 1;
+            case FEWER -> -1;
+            case REPLACE, SAME, UNKNOWN -> 0;
+        };
+        return Math.max(group.min(), Math.min(group.max(), present + step));
+    }
+
+    String status() {
+        return published.status();
+    }
+
+    /** Those that have lasted. */
+    List<Problem> problems() {
+        Instant lasting = Instant.now().minus(GRACE);
+        return published.problems().stream()
+                .filter(problem -> problem.since().isBefore(lasting))
+                .toList();
+    }
+
+    OrchestratorFigures figures() {
+        Published last = published;
+        return new OrchestratorFigures(last.master(), last.term(), last.machines(), Map.copyOf(decisions));
+    }
+}

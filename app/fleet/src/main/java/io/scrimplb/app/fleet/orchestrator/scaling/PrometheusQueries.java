@@ -1,0 +1,75 @@
+package io.scrimplb.app.fleet.orchestrator.scaling;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.core.dnsprovider.JsonApi;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+
+/** Asks Prometheus for the values of rules, by its HTTP API for instant queries. Thread-safe. */
+final class PrometheusQueries {
+    /** An older answer is not used. */
+    private static final long STALE_MILLIS = 15_000;
+
+    private record Answer(double value, long at) {}
+
+    private final JsonApi api;
+    private final List<String> queries;
+    private final Map<String, Answer> answers = new ConcurrentHashMap<>();
+    private volatile Optional<String> problem = Optional.empty();
+
+    PrometheusQueries(URI server, List<String> queries) {
+        this.api = new JsonApi(server, "");
+        this.queries = queries;
+    }
+
+    /** Blocks for up to 10 s for each query. */
+    void ask(LongSupplier clock) {
+        Optional<String> failure = Optional.empty();
+        for (String query : queries) {
+            long asked = clock.getAsLong();
+            try {
+                String path = "/api/v1/query?query=" + URLEncoder.encode(query, StandardCharsets.UTF_8);
+                answers.put(query, new Answer(value(api.send("GET", path, null).path("data")), asked));
+            } catch (IOException e) {
+                answers.remove(query);
+                failure = Optional.of("Prometheus has no value for " + query + ": " + e.getMessage());
+            }
+        }
+        problem = failure;
+    }
+
+    private static double value(JsonNode data) throws IOException {
+        JsonNode sample = data.path("result");
+        if (!data.path("resultType").asText().equals("scalar")) {
+            if (sample.size() != 1) {
+                throw new IOException("the answer has " + sample.size() + " series instead of one");
+            }
+            sample = sample.path(0).path("value");
+        }
+        double value = sample.path(1).asDouble(Double.NaN);
+        if (!Double.isFinite(value)) {
+            throw new IOException("the answer is not a finite number");
+        }
+        return value;
+    }
+
+    /** The fresh values, by query. */
+    Map<String, Double> values(long now) {
+        return answers.entrySet().stream()
+                .filter(entry -> now - entry.getValue().at() <= STALE_MILLIS)
+                .collect(Collectors.toMap(
+                        Map.Entry::getKey, entry -> entry.getValue().value()));
+    }
+
+    Optional<String> problem() {
+        return problem;
+    }
+}

@@ -1,0 +1,180 @@
+package io.scrimplb.app.fleet.orchestrator.scaling;
+
+import io.scrimplb.app.fleet.config.OrchestratorConfig;
+import io.scrimplb.app.routing.status.ClusterEvent;
+import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.Machine;
+import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+
+/**
+ * The work of the master: it writes each step of the {@link Scaler}s to the ledger, and takes it only when the ledger is safe. So a machine
+ * is known to every later master before it is ordered. Not thread-safe.
+ */
+final class ScalingController {
+    /** A load balancer that has been away for so long no longer counts for the majority. */
+    static final long FORGET_MILLIS = 600_000;
+
+    private final OrchestratorConfig config;
+    private final LedgerStore store;
+    private final boolean addsInMinority;
+    private final RandomGenerator random;
+    private final Consumer<ClusterEvent> events;
+    private final Map<String, Scaler> scalers = new LinkedHashMap<>();
+    private final Map<String, Long> balancersSeen = new HashMap<>();
+    /** What the groups ask for while the master may not act. The scalers do not see it, so that it never counts for {@code sustain}. */
+    private final Map<String, Demand> watched = new LinkedHashMap<>();
+
+    private Ledger ledger = Ledger.EMPTY;
+    private Optional<Scaler.Step> pending = Optional.empty();
+    private Optional<String> minority = Optional.empty();
+    private boolean forget;
+
+    /** @param addsInMinority whether machines are added although most load balancers are away */
+    ScalingController(
+            OrchestratorConfig config,
+            LedgerStore store,
+            boolean addsInMinority,
+            RandomGenerator random,
+            Consumer<ClusterEvent> events) {
+        this.config = config;
+        this.store = store;
+        this.addsInMinority = addsInMinority;
+        this.random = random;
+        this.events = events;
+    }
+
+    /** Call it at each heartbeat of a master. Make the call that it returns at once, and tell when it has {@link #finished}. */
+    Optional<Scaler.Call> tick(LoadSnapshot snapshot, long now) {
+        Ledger held = store.held().orElse(null);
+        watched.clear();
+        if (held == null) {
+            if (store.obstacle().isPresent()) {
+                forget = false;
+                config.groups()
+                        .forEach(each -> watched.put(each.name(), Demand.of(each, snapshot.membersOf(each), snapshot)));
+            }
+            return Optional.empty();
+        }
+        if (held.version().term() != ledger.version().term()) {
+            balancersSeen.clear();
+            config.groups().forEach(each -> scalers.put(each.name(), new Scaler(each, config.dryRun(), random, now)));
+        }
+        ledger = held;
+        Optional<Scaler.Step> safe = pending.filter(step -> step.ledger().equals(held) || isUnsentOrder(step));
+        pending = Optional.empty();
+        safe.flatMap(Scaler.Step::event).ifPresent(events);
+        Optional<Scaler.Call> call = safe.flatMap(Scaler.Step::call)
+                .map(due -> new Scaler.Call(due.machine(), held.version().term()));
+        if (call.isPresent()) {
+            scalerOf(call.get()).ifPresent(Scaler::calling);
+        } else {
+            decide(snapshot, now).ifPresent(step -> {
+                Ledger next = step.ledger().next(held.version().term());
+                pending = Optional.of(new Scaler.Step(next, step.event(), step.call()));
+                store.propose(next);
+            });
+        }
+        return call;
+    }
+
+    /** The term has changed, but the order got into the ledger. All would wait for a machine that only this member may order. */
+    private boolean isUnsentOrder(Scaler.Step step) {
+        return step.call()
+                .filter(call -> call.adds() && ledger.machines().contains(call.machine()))
+                .isPresent();
+    }
+
+    private Optional<Scaler.Step> decide(LoadSnapshot snapshot, long now) {
+        Set<String> known = knownBalancers(snapshot.balancers(), now);
+        if (!known.equals(ledger.balancers())) {
+            return Optional.of(new Scaler.Step(ledger.withBalancers(known), Optional.empty(), Optional.empty()));
+        }
+        for (Scaler scaler : scalers.values()) {
+            Optional<Scaler.Step> step =
+                    scaler.next(ledger, snapshot, addsInMinority || minority.isEmpty(), minority.isEmpty(), now);
+            if (step.isPresent()) {
+                return step;
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Set<String> knownBalancers(Set<String> seen, long now) {
+        Set<String> known = new HashSet<>(forget ? Set.of() : ledger.balancers());
+        forget = false;
+        seen.stream()
+                .sorted()
+                .filter(each -> known.size() < Ledger.MAX_BALANCERS)
+                .forEach(known::add);
+        for (Machine machine : ledger.machines()) {
+            if (machine.state().compareTo(State.RUNNING) > 0) {
+                known.removeIf(each -> each.startsWith(machine.name() + "@"));
+            }
+        }
+        long present = known.stream().filter(seen::contains).count();
+        boolean most = 2 * present > known.size();
+        minority = most
+                ? Optional.empty()
+                : Optional.of("it sees only " + present + " of " + known.size() + " load balancers; if the others are"
+                        + " gone for good, POST /api/v1/orchestrator/forget");
+        balancersSeen.keySet().removeIf(each -> !most || seen.contains(each) || !known.contains(each));
+        known.removeIf(each -> now - balancersSeen.computeIfAbsent(each, absent -> now) > FORGET_MILLIS);
+        return known;
+    }
+
+    void finished(Scaler.Outcome outcome) {
+        // A later term has other scalers, which go by the ledger alone.
+        if (outcome.call().term() == ledger.version().term()) {
+            scalerOf(outcome.call()).ifPresent(scaler -> scaler.finished(outcome));
+        }
+    }
+
+    private Optional<Scaler> scalerOf(Scaler.Call call) {
+        return Optional.ofNullable(scalers.get(call.machine().group()));
+    }
+
+    /** Stops counting the load balancers that are away now. Lapses if the master may not act: later, others may be away. */
+    void forgetAbsent() {
+        forget = true;
+    }
+
+    /** The last one that was safe. */
+    Ledger ledger() {
+        return ledger;
+    }
+
+    /** What each group asks for, by its name. */
+    Map<String, Demand> demands() {
+        Map<String, Demand> demands = new LinkedHashMap<>();
+        scalers.forEach((name, scaler) -> demands.put(name, scaler.demand()));
+        demands.putAll(watched);
+        return demands;
+    }
+
+    /** Why the master does less than it is asked to. */
+    Optional<String> obstacle() {
+        return store.obstacle()
+                .or(() -> minority.filter(why -> !addsInMinority))
+                .map(why -> "the master neither adds nor removes machines: " + why)
+                .or(() -> minority.map(why -> "the master removes no machines: " + why));
+    }
+
+    /** What a person has to look at, by group. */
+    Map<String, String> problems(long now) {
+        Map<String, String> problems = new TreeMap<>();
+        scalers.forEach((name, scaler) -> scaler.problem(now).ifPresent(text -> problems.put(name, text)));
+        ledger.machines().stream()
+                .filter(machine -> !scalers.containsKey(machine.group()) && machine.state() != State.REMOVED)
+                .forEach(machine -> problems.put(
+                        machine.group(), "is no longer scaled, but " + machine.name() + " may still cost money"));
+        return problems;
+    }
+}

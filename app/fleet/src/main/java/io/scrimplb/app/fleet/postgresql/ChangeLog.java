@@ -1,0 +1,244 @@
+package io.scrimplb.app.fleet.postgresql;
+
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.core.store.Configuration;
+import io.scrimplb.app.core.store.ConfigurationRules;
+import io.scrimplb.app.core.store.DocumentContent;
+import io.scrimplb.app.core.store.DocumentKey;
+import io.scrimplb.app.core.store.Edit;
+import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.app.fleet.database.Migrations;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads and writes the table {@code scrimp.changes}. People write documents past every check of a load balancer, so each row is
+ * checked here. After an exception, the connection may be in a transaction and has to be closed. Thread-safe.
+ */
+final class ChangeLog {
+    /** The version of the schema that has all that is used here. */
+    static final int SCHEMA_VERSION = 1;
+
+    /** Rows in memory at a time. */
+    private static final int FETCH_ROWS = 200;
+
+    private static final int MAX_REASON_CHARS = 300;
+    private static final String OF_DOCUMENT =
+            "SELECT * FROM scrimp.changes WHERE kind = ? AND name = ? ORDER BY number DESC, serial DESC";
+    private static final Logger LOG = LoggerFactory.getLogger(ChangeLog.class);
+
+    /**
+     * One row.
+     *
+     * @param revision with the content as it was written, which may not be valid
+     */
+    record Change(long serial, Revision revision) {}
+
+    private final ConfigurationRules rules;
+
+    /** @param rules asked about each document by itself */
+    ChangeLog(ConfigurationRules rules) {
+        this.rules = rules;
+    }
+
+    /**
+     * Reads what has changed since a mirror. Reads everything if the log no longer has the mirror's last change.
+     *
+     * @return the same mirror if nothing has changed
+     */
+    Mirror read(Connection connection, Mirror known) throws SQLException {
+        // Most reads find nothing new, and that needs no transaction.
+        if (position(connection, Long.MAX_VALUE).equals(known.position())) {
+            return known;
+        }
+        connection.setAutoCommit(false);
+        try (Statement statement = connection.createStatement()) {
+            // All queries see the same moment, so a transaction of a writer arrives as a whole.
+            statement.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY");
+        }
+        Mirror.Position end = position(connection, Long.MAX_VALUE);
+        Mirror read = known;
+        if (!end.equals(known.position())) {
+            boolean continues = position(connection, known.serial()).equals(known.position());
+            read = readAfter(connection, continues ? known : Mirror.EMPTY, end);
+            if (!continues && end.serial() > 0) {
+                LOG.warn(
+                        "the database no longer has change {}, as after a failover, a restore or 'scrimp store prune';"
+                                + " all its documents were read again",
+                        known.serial());
+            }
+        }
+        connection.commit();
+        connection.setAutoCommit(true);
+        return read;
+    }
+
+    /** As {@link #read}, but first checks the version of the schema. */
+    Mirror readFirst(Connection connection, Mirror known) throws SQLException {
+        Migrations.require(connection, SCHEMA_VERSION);
+        return read(connection, known);
+    }
+
+    /** The last change up to a serial. */
+    static Mirror.Position position(Connection connection, long upTo) throws SQLException {
+        try (PreparedStatement query = prepare(
+                        connection,
+                        "SELECT serial, revision FROM scrimp.changes WHERE serial <= ? ORDER BY serial DESC LIMIT 1",
+                        upTo);
+                ResultSet row = query.executeQuery()) {
+            return row.next() ? new Mirror.Position(row.getLong(1), row.getString(2)) : Mirror.Position.START;
+        }
+    }
+
+    private Mirror readAfter(Connection connection, Mirror base, Mirror.Position end) throws SQLException {
+        Mirror.Builder next = base.next();
+        try (PreparedStatement query = prepare(
+                        connection,
+                        "SELECT * FROM scrimp.changes c WHERE serial > ? AND serial = (SELECT serial FROM scrimp.changes"
+                                + " WHERE kind = c.kind AND name = c.name ORDER BY number DESC, serial DESC LIMIT 1)"
+                                + " ORDER BY serial",
+                        base.serial());
+                ResultSet rows = query.executeQuery()) {
+            while (rows.next()) {
+                next.put(entry(connection, change(rows)));
+            }
+        } catch (IllegalArgumentException e) {
+            throw new SQLException(e.getMessage(), e);
+        }
+        return next.build(end);
+    }
+
+    private Mirror.Entry entry(Connection connection, Change latest) throws SQLException {
+        Revision revision = latest.revision();
+        List<String> problems = problems(revision);
+        if (problems.isEmpty()) {
+            return new Mirror.Entry(revision.key(), latest.serial(), compact(revision), Optional.empty());
+        }
+        Optional<Revision> valid = lastValid(connection, revision.key());
+        String reason = problems.get(0);
+        String refusal = "the change of " + revision.key() + " by " + revision.author() + " at " + revision.time()
+                + " is not valid, so "
+                + (valid.flatMap(Revision::content).isPresent() ? "the revision before stays" : "it has no effect")
+                + "; correct it in the database: " + reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARS));
+        return new Mirror.Entry(revision.key(), latest.serial(), valid, Optional.of(QuotedText.printable(refusal)));
+    }
+
+    private Optional<Revision> lastValid(Connection connection, DocumentKey key) throws SQLException {
+        try (PreparedStatement query = prepare(connection, OF_DOCUMENT, key.kind(), key.name());
+                ResultSet rows = query.executeQuery()) {
+            while (rows.next()) {
+                Revision revision = change(rows).revision();
+                if (problems(revision).isEmpty()) {
+                    return compact(revision);
+                }
+            }
+            return Optional.empty();
+        }
+    }
+
+    /** Why a revision must not count, one line each. */
+    List<String> problems(Revision revision) {
+        if (revision.content().isEmpty()) {
+            return List.of();
+        }
+        try {
+            DocumentContent.compact(revision.content().get());
+            return rules.problems(Configuration.EMPTY.with(revision));
+        } catch (IllegalArgumentException e) {
+            return List.of(String.valueOf(e.getMessage()));
+        } catch (RuntimeException e) {
+            return List.of("it cannot be checked, because the load balancer has a fault; please report this: " + e);
+        }
+    }
+
+    /** The revision with its content as load balancers write it; empty if they cannot read it. */
+    static Optional<Revision> compact(Revision revision) {
+        try {
+            return Optional.of(new Revision(
+                    revision.id(),
+                    revision.key(),
+                    revision.number(),
+                    revision.parents(),
+                    revision.content().map(DocumentContent::compact),
+                    revision.author(),
+                    revision.time(),
+                    revision.comment()));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** The latest revisions of a document as they were written, the newest first. */
+    static List<Revision> history(Connection connection, DocumentKey key, int limit) throws SQLException {
+        List<Revision> revisions = new ArrayList<>();
+        try (PreparedStatement query = prepare(connection, OF_DOCUMENT + " LIMIT ?", key.kind(), key.name(), limit);
+                ResultSet rows = query.executeQuery()) {
+            while (rows.next()) {
+                revisions.add(change(rows).revision());
+            }
+        }
+        return revisions;
+    }
+
+    /**
+     * Commits an edit.
+     *
+     * @param content of the edit, without white space
+     * @param seen a serial; nothing is written if the document was changed after it
+     * @param lockWait how long to wait for other writers
+     * @return the latest change of the document; empty if it was changed after {@code seen}
+     */
+    static Optional<Change> save(
+            Connection connection, Edit edit, Optional<String> content, long seen, Duration lockWait)
+            throws SQLException {
+        // One round trip and one transaction: a load balancer that hangs must not keep the lock of all writers.
+        try (PreparedStatement call = prepare(
+                connection,
+                "SELECT set_config('lock_timeout', ?, true); SELECT * FROM scrimp.save(?, ?, nullif(?, ''), ?, ?, ?)",
+                Long.toString(lockWait.toMillis()),
+                edit.key().kind(),
+                edit.key().name(),
+                content.orElse(""),
+                edit.author(),
+                edit.comment(),
+                seen)) {
+            call.execute();
+            call.getMoreResults();
+            try (ResultSet row = call.getResultSet()) {
+                return row.next() ? Optional.of(change(row)) : Optional.empty();
+            }
+        }
+    }
+
+    private static Change change(ResultSet row) throws SQLException {
+        return new Change(
+                row.getLong("serial"),
+                new Revision(
+                        row.getString("revision"),
+                        new DocumentKey(row.getString("kind"), row.getString("name")),
+                        row.getLong("number"),
+                        List.of((String[]) row.getArray("parents").getArray()),
+                        Optional.ofNullable(row.getString("content")),
+                        row.getString("author"),
+                        row.getTimestamp("changed_at").toInstant(),
+                        row.getString("comment")));
+    }
+
+    static PreparedStatement prepare(Connection connection, String sql, Object... values) throws SQLException {
+        PreparedStatement statement = connection.prepareStatement(sql);
+        statement.setFetchSize(FETCH_ROWS);
+        for (int i = 0; i < values.length; i++) {
+            statement.setObject(i + 1, values[i]);
+        }
+        return statement;
+    }
+}

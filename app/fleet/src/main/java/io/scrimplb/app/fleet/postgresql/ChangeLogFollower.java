@@ -1,0 +1,178 @@
+package io.scrimplb.app.fleet.postgresql;
+
+import io.scrimplb.app.fleet.config.StoreConfig;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.fleet.database.Database;
+import io.scrimplb.app.fleet.database.ReconnectingConnection;
+import io.scrimplb.seed.io.Backoff;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.PGConnection;
+import org.postgresql.PGNotification;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out a {@link PollSchedule} with two workers. One waits for notifications on a connection of its own, and the other one reads
+ * and probes. Thread-safe.
+ */
+final class ChangeLogFollower {
+    private static final String CHANGES = "scrimp_changes";
+    private static final Backoff RECONNECT = Backoff.ofMillis(250, 4_000);
+    private static final Logger LOG = LoggerFactory.getLogger(ChangeLogFollower.class);
+
+    /** Reads the change log, and calls {@link #readFailed} after any failure. */
+    @FunctionalInterface
+    interface Reader {
+        void read() throws SQLException;
+    }
+
+    private final Database database;
+    private final ReconnectingConnection connection;
+    private final Reader reader;
+    /** Each process has a channel of its own, so that probes wake nobody else. */
+    private final String probes = "scrimp_probe_" + UUID.randomUUID().toString().replace("-", "");
+
+    private final Worker poller = Worker.named("database");
+    private final Worker listener = Worker.named("database-listen");
+
+    // Guarded by this.
+    private final PollSchedule schedule;
+    private Worker.Scheduled next = Worker.Scheduled.NONE;
+
+    /** Connections since the last notification, including the one that had it. Only for the listener. */
+    private int attempts = 1;
+
+    private volatile @Nullable Connection listening;
+    private volatile boolean closed;
+
+    ChangeLogFollower(StoreConfig config, Database database, ReconnectingConnection connection, Reader reader) {
+        this.database = database;
+        this.connection = connection;
+        this.reader = reader;
+        this.schedule = new PollSchedule(
+                config.pullInterval().toMillis(),
+                config.probeInterval().toMillis(),
+                database.timeout().toMillis(),
+                millis());
+    }
+
+    static long millis() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    }
+
+    void start() {
+        scheduleStep();
+        listener.every(Duration.ZERO, () -> RECONNECT.after(attempts), this::listen);
+    }
+
+    /** Reads the change log soon. Returns at once. */
+    void readSoon() {
+        update(schedule::changed);
+    }
+
+    /** Reads the change log again after a pause, because a read has failed. Returns at once. */
+    void readFailed() {
+        update(schedule::readFailed);
+    }
+
+    /** Whether notifications are known not to arrive. */
+    synchronized boolean isPushBroken() {
+        return schedule.isBroken();
+    }
+
+    private synchronized void update(LongConsumer event) {
+        event.accept(millis());
+        scheduleStep();
+    }
+
+    private synchronized void scheduleStep() {
+        next.cancel();
+        next = poller.after(Duration.ofMillis(schedule.dueAt()).minusMillis(millis()), this::step);
+    }
+
+    private synchronized PollSchedule.Step dueStep() {
+        return schedule.next(millis());
+    }
+
+    private void step() {
+        try {
+            switch (dueStep()) {
+                case READ -> reader.read();
+                case PROBE -> probe();
+                case LISTEN_AGAIN -> Database.abort(listening);
+                case WAIT -> {}
+            }
+        } catch (SQLException e) {
+            LOG.debug("the change log was not read: {}", Database.reason(e));
+        } finally {
+            scheduleStep();
+        }
+    }
+
+    private void probe() {
+        try {
+            connection.repeatable(open -> {
+                try (PreparedStatement notify = ChangeLog.prepare(open, "SELECT pg_notify(?, '')", probes)) {
+                    return notify.execute();
+                }
+            });
+            update(schedule::probeSent);
+        } catch (SQLException | RuntimeException | Error e) {
+            LOG.debug("the probe was not sent: {}", e.toString());
+            update(schedule::pushFailed);
+            Database.abort(listening);
+        }
+    }
+
+    /** Blocks until the connection is lost. */
+    private void listen() {
+        try {
+            Connection opened = connect();
+            listening = opened;
+            try (Statement statement = opened.createStatement()) {
+                statement.execute("LISTEN " + CHANGES + "; LISTEN " + probes);
+            }
+            update(schedule::listening);
+            while (!closed) {
+                // Never notices a connection that is half dead. The probe does, and then aborts it.
+                for (PGNotification notification :
+                        opened.unwrap(PGConnection.class).getNotifications(0)) {
+                    attempts = 0;
+                    update(notification.getName().equals(probes) ? schedule::probeReceived : schedule::changed);
+                }
+            }
+        } catch (SQLException | RuntimeException | Error e) {
+            LOG.debug("no longer listening to the database: {}", e.toString());
+        } finally {
+            Database.abort(listening);
+        }
+        attempts++;
+        update(schedule::pushFailed);
+    }
+
+    private Connection connect() throws SQLException {
+        try {
+            return database.open("listen");
+        } catch (SQLException e) {
+            // Only a read shows whether the whole database is gone, and the next regular one may be far away.
+            readSoon();
+            throw e;
+        }
+    }
+
+    /** Ends both threads soon. Returns at once. */
+    synchronized void close() {
+        closed = true;
+        poller.close();
+        listener.close();
+        Database.abort(listening);
+    }
+}

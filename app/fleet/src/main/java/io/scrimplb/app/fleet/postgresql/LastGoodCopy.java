@@ -1,0 +1,132 @@
+package io.scrimplb.app.fleet.postgresql;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.process.Difference;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The file from which a load balancer starts without the database: one line with the position, then one for each document. For one
+ * thread at a time, except {@link #problem}.
+ *
+ * <p>If there are many documents, the few latest changes go to a second file of the same form. It names the first one as its base.
+ */
+final class LastGoodCopy {
+    private static final String FILE = "documents.jsonl";
+    private static final String CHANGES = "changes.jsonl";
+
+    /** Documents in the second file. With more, or more than a tenth of all, the first file is replaced. */
+    private static final int MAX_CHANGES = 100;
+
+    private static final Logger LOG = LoggerFactory.getLogger(LastGoodCopy.class);
+
+    private final StateDirectory directory;
+    private Optional<Mirror> written = Optional.empty();
+
+    /** What the first file has. */
+    private Mirror base = Mirror.EMPTY;
+
+    private volatile Optional<String> problem = Optional.empty();
+
+    /** @param state directory for all state of this process */
+    LastGoodCopy(StateDirectory state) {
+        directory = state.below("database-copy").forThisProcessAlone();
+    }
+
+    Path file() {
+        return directory.path().resolve(FILE);
+    }
+
+    /** Empty if there is none, or if it is damaged: a part of the documents could open what another part closes. */
+    Optional<Mirror> read() {
+        try {
+            Mirror whole = read(file(), Mirror.EMPTY);
+            Path changes = directory.path().resolve(CHANGES);
+            written = Optional.of(Files.exists(changes) ? read(changes, whole) : whole);
+            base = whole;
+        } catch (NoSuchFileException e) {
+            LOG.debug("there is no {} yet", file());
+        } catch (IOException e) {
+            LOG.error("the last good copy {} cannot be read: {}", file(), IoErrorText.text(e));
+        } catch (IllegalArgumentException e) {
+            LOG.error("the last good copy {} is damaged; it is replaced when the documents arrive", file());
+        }
+        return written;
+    }
+
+    /** Returns the mirror itself if the file has another base. A crash can leave such a file. */
+    private static Mirror read(Path file, Mirror onto) throws IOException {
+        try (BufferedReader lines = Files.newBufferedReader(file)) {
+            JsonNode head = MirrorJson.parse(Objects.requireNonNullElse(lines.readLine(), "?"));
+            if (head.has("base") && !head.path("base").asText().equals(name(onto))) {
+                return onto;
+            }
+            Mirror.Builder entries = onto.next();
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                entries.put(MirrorJson.readEntry(MirrorJson.parse(line)));
+            }
+            return entries.build(
+                            MirrorJson.readPosition(head), head.path("digest").asLong())
+                    .orElseThrow(IllegalArgumentException::new);
+        }
+    }
+
+    private static String name(Mirror mirror) {
+        return mirror.serial() + " " + mirror.position().revision() + " " + mirror.digest();
+    }
+
+    private static String text(JsonNode head, Collection<Mirror.Entry> entries) {
+        StringBuilder text = new StringBuilder(MirrorJson.text(head)).append('\n');
+        entries.forEach(
+                entry -> text.append(MirrorJson.text(MirrorJson.write(entry))).append('\n'));
+        return text.toString();
+    }
+
+    /** Brings the files up to date. */
+    void write(Mirror mirror) {
+        if (written.equals(Optional.of(mirror))) {
+            return;
+        }
+        ObjectNode head = MirrorJson.write(mirror.position()).put("digest", mirror.digest());
+        Difference<Mirror.Entry> changed = Difference.by(Mirror.Entry::key, base.entries(), mirror.entries());
+        boolean few =
+                changed.added().size() < Math.min(MAX_CHANGES, base.entries().size() / 10)
+                        && changed.removed().stream()
+                                .allMatch(entry -> mirror.entry(entry.key()).isPresent());
+        try {
+            if (few && Files.exists(file())) {
+                directory.write(CHANGES, text(head.put("base", name(base)), changed.added()));
+            } else {
+                // After a failure it is not known which one is on the disk.
+                base = Mirror.EMPTY;
+                directory.write(FILE, text(head, mirror.entries()));
+                directory.delete(CHANGES);
+                base = mirror;
+            }
+            written = Optional.of(mirror);
+            problem = Optional.empty();
+        } catch (IOException e) {
+            problem = Optional.of("the last good copy " + file() + " cannot be written (" + IoErrorText.text(e)
+                    + "), so a start without the database would miss changes");
+        }
+    }
+
+    Optional<String> problem() {
+        return problem;
+    }
+
+    void close() {
+        directory.close();
+    }
+}

@@ -1,0 +1,295 @@
+package io.scrimplb.app.fleet.postgresql;
+
+import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.app.fleet.postgresql.MirrorMessage.Lost;
+import io.scrimplb.app.fleet.postgresql.MirrorMessage.Page;
+import io.scrimplb.app.fleet.postgresql.MirrorMessage.PageRequest;
+import io.scrimplb.app.fleet.postgresql.MirrorMessage.Progress;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The cluster as the second way for changes. Load balancers send each other their positions. One that is behind reads the
+ * database. If that does not help soon, it asks the other one for the documents, page by page. One that cannot use the database
+ * is notified if the database has lost its latest change, and then asks for everything.
+ *
+ * <p>Has no thread and no clock; times are milliseconds of a clock that only goes forward. Not thread-safe.
+ */
+final class PeerExchange {
+    /** How long the database has before another load balancer is asked. */
+    static final long GRACE_MILLIS = 300;
+
+    /** Between repetitions of the own position, because messages may be lost. */
+    static final long REPEAT_MILLIS = 5_000;
+
+    /** How long to wait for a page. */
+    static final long PAGE_MILLIS = 2_000;
+
+    /** Characters of the entries in one message, which may have 65,536. The largest entry fits alone. */
+    static final int PAGE_CHARS = 60_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(PeerExchange.class);
+
+    /** The store for which this works. No method blocks. */
+    interface Store {
+        Mirror mirror();
+
+        /**
+         * Uses what another load balancer has, if that is still newer, or this one is still at the lost position.
+         *
+         * @return whether it does
+         */
+        boolean adopt(Mirror other, Mirror.Position lost);
+
+        /** Reads the database soon. */
+        void readSoon();
+
+        /** When the last read of the database that succeeded has begun. */
+        long lastRead();
+    }
+
+    /**
+     * What another load balancer said last.
+     *
+     * @param connected whether it can use the database
+     * @param aheadSince since when it is known to have more than this one
+     */
+    private record Peer(Mirror.Position position, boolean connected, long receivedAt, long aheadSince) {
+        long serial() {
+            return position.serial();
+        }
+    }
+
+    /** Documents on their way here. They count only when all have come. */
+    private static final class Transfer {
+        private final String from;
+        private final boolean whole;
+        private final Mirror.Builder entries;
+        /** The own position, if the database no longer has it; else the start. */
+        private final Mirror.Position lost;
+
+        private long after;
+        private long askedAt;
+
+        private Transfer(String from, Mirror base, Mirror.Position lost) {
+            this.lost = lost;
+            this.from = from;
+            this.whole = base.serial() == 0;
+            this.entries = base.next();
+            this.after = base.serial();
+        }
+    }
+
+    private final Store store;
+    private final Topic<MirrorMessage> topic;
+    private final Map<String, Peer> peers = new HashMap<>();
+    /** Those without the database whose position is not the own one, until the database has been read. */
+    private final Set<String> unverified = new HashSet<>();
+
+    private List<String> others = List.of();
+    private @Nullable Transfer transfer;
+    private @Nullable Progress sent;
+    private long sentAt;
+    private boolean sentConnected;
+
+    PeerExchange(Store store, Topic<MirrorMessage> topic) {
+        this.topic = topic;
+        this.store = store;
+    }
+
+    void view(PeerView view) {
+        others = view.otherIds();
+        peers.keySet().retainAll(others);
+        sent = null;
+    }
+
+    /** The serial that each other load balancer has in force, by id. Without those that have said nothing. */
+    Map<String, Long> serials() {
+        Map<String, Long> serials = new HashMap<>();
+        peers.forEach((id, peer) -> serials.put(id, peer.serial()));
+        return serials;
+    }
+
+    /** Whether another load balancer can use the database. */
+    boolean anyConnected() {
+        return peers.values().stream().anyMatch(Peer::connected);
+    }
+
+    /**
+     * To be called after every change, and some times a second.
+     *
+     * @param inForce the latest change that is in force here
+     * @param connected whether this load balancer can use the database
+     */
+    void tick(Mirror.Position inForce, boolean connected, long now) {
+        Progress position = new Progress(inForce, connected);
+        if (!position.equals(sent) || now - sentAt >= REPEAT_MILLIS) {
+            sent = position;
+            sentAt = now;
+            sentConnected = connected;
+            topic.send(others, position);
+        }
+        if (transfer != null && now - transfer.askedAt >= PAGE_MILLIS) {
+            // Another one gets its turn, until this one sends its position again.
+            peers.remove(transfer.from);
+            transfer = null;
+        }
+        if (transfer == null) {
+            source(now).ifPresent(id -> ask(new Transfer(id, store.mirror(), Mirror.Position.START), now));
+        }
+        unverified.removeIf(this::settle);
+    }
+
+    /**
+     * Notifies another load balancer if a read that began after its message did not find its change. It has no other way to learn that,
+     * and would take nothing until the serials have passed its own.
+     *
+     * @return false while there was no such read
+     */
+    private boolean settle(String id) {
+        Peer peer = peers.get(id);
+        if (peer == null) {
+            return true;
+        }
+        if (store.lastRead() < peer.receivedAt()) {
+            return false;
+        }
+        if (lacks(peer.position())) {
+            topic.send(id, new Lost(peer.position()));
+        }
+        return true;
+    }
+
+    private boolean lacks(Mirror.Position other) {
+        Mirror.Position own = store.mirror().position();
+        return other.serial() >= own.serial() && !other.equals(own);
+    }
+
+    /** One that is ahead. Not if the database was read after it said so: then it has changes that the database lost. */
+    private Optional<String> source(long now) {
+        return peers.entrySet().stream()
+                .filter(peer -> peer.getValue().serial() > store.mirror().serial()
+                        && now - peer.getValue().aheadSince() >= GRACE_MILLIS
+                        && store.lastRead() < peer.getValue().receivedAt())
+                .max(Map.Entry.comparingByValue(
+                        Comparator.comparing(Peer::connected).thenComparingLong(Peer::serial)))
+                .map(Map.Entry::getKey);
+    }
+
+    private void ask(Transfer next, long now) {
+        transfer = next;
+        next.askedAt = now;
+        topic.send(next.from, new PageRequest(next.after));
+    }
+
+    /** A message from another load balancer. */
+    void received(String from, MirrorMessage message, long now) {
+        if (!others.contains(from)) {
+            return;
+        }
+        if (message instanceof Progress progress) {
+            position(from, progress.position(), progress.connected(), now);
+        } else if (message instanceof PageRequest request) {
+            answer(from, request.after());
+        } else if (message instanceof Page page) {
+            page(from, page, now);
+        } else if (message instanceof Lost lost) {
+            lost(from, lost.position(), now);
+        }
+    }
+
+    private void position(String from, Mirror.Position position, boolean connected, long now) {
+        long own = store.mirror().serial();
+
+        Peer before = peers.get(from);
+        boolean stillAhead = before != null && before.serial() > own && store.lastRead() < before.receivedAt();
+        peers.put(from, new Peer(position, connected, now, before != null && stillAhead ? before.aheadSince() : now));
+        if (before == null) {
+            // It may have missed the position of this one, because it did not know this one yet.
+            sent = null;
+        }
+        if (connected
+                && !sentConnected
+                && position.serial() <= own
+                && !position.equals(store.mirror().position())) {
+            // The database may have lost changes. The other one checks that when it receives this position.
+            sent = null;
+        }
+        if (lacks(position)) {
+            store.readSoon();
+            if (!connected) {
+                unverified.add(from);
+            }
+        }
+    }
+
+    private void lost(String from, Mirror.Position lost, long now) {
+        if (transfer == null && lost.equals(store.mirror().position())) {
+            ask(new Transfer(from, Mirror.EMPTY, lost), now);
+        }
+    }
+
+    /** A document that changes between two pages gets a higher serial, and so it comes again. */
+    private void answer(String to, long after) {
+        Mirror mirror = store.mirror();
+        List<Mirror.Entry> newer = mirror.entries().stream()
+                .filter(entry -> entry.serial() > after)
+                .sorted(Comparator.comparingLong(Mirror.Entry::serial))
+                .toList();
+        List<Mirror.Entry> entries = new ArrayList<>();
+        int chars = 0;
+        for (Mirror.Entry entry : newer) {
+            chars += MirrorJson.text(MirrorJson.write(entry)).length() + 1;
+            if (chars > PAGE_CHARS && !entries.isEmpty()) {
+                break;
+            }
+            entries.add(entry);
+        }
+        topic.send(to, new Page(mirror.position(), mirror.digest(), after, entries, entries.size() < newer.size()));
+    }
+
+    private void page(String from, Page page, long now) {
+        Transfer running = transfer;
+        if (running == null || !running.from.equals(from) || running.after != page.after()) {
+            return;
+        }
+        try {
+            for (Mirror.Entry entry : page.entries()) {
+                running.entries.put(entry);
+                running.after = entry.serial();
+            }
+        } catch (IllegalArgumentException e) {
+            LOG.debug("the documents of load balancer {} are not used: {}", from, e.getMessage());
+            return;
+        }
+        if (page.more()) {
+            ask(running, now);
+            return;
+        }
+        transfer = null;
+        Optional<Mirror> complete = running.entries.build(page.position(), page.digest());
+        if (complete.isEmpty() && !running.whole) {
+            // The two differ in older changes, too.
+            ask(new Transfer(from, Mirror.EMPTY, running.lost), now);
+            return;
+        }
+        boolean adopted = complete.isPresent() && store.adopt(complete.get(), running.lost);
+        Peer peer = peers.get(from);
+        if (peer != null
+                && peer.serial() > store.mirror().serial()
+                && (!adopted || page.position().serial() < peer.serial())) {
+            // It does not have what it claims, or that is of no use. Asking again at once would not end.
+            peers.remove(from);
+        }
+    }
+}

@@ -1,0 +1,235 @@
+package io.scrimplb.app.fleet.postgresql;
+
+import io.scrimplb.app.core.store.ConfigurationRules;
+import io.scrimplb.app.core.store.Document;
+import io.scrimplb.app.core.store.DocumentKey;
+import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.app.core.store.StoreException;
+import io.scrimplb.app.core.store.embedded.EmbeddedFiles;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * The work of {@code scrimp store}: prunes the change log, and moves documents.
+ *
+ * <p>A move copies documents with their history between the embedded store and the database. Revisions keep their ids, so a move can be
+ * repeated, and the files of other load balancers still fit after a move back. The source stays as it is. Close the connection
+ * after an exception.
+ */
+public final class StoreMaintenance {
+    /** What was copied. Deleted documents count. */
+    public record Moved(int documents, int revisions) {}
+
+    private StoreMaintenance() {}
+
+    /**
+     * Adds the revisions that the database lacks, all or none.
+     *
+     * @param owner a connection of the role that owns the tables
+     * @throws StoreException if a document has a conflict, is not valid, or was changed in both stores
+     */
+    public static Moved toDatabase(EmbeddedFiles files, Connection owner, ConfigurationRules rules)
+            throws SQLException, StoreException {
+        // The embedded store uses the valid part of a document, but from the database nothing of it would count.
+        List<String> problems = rules.problems(files.current());
+        if (!problems.isEmpty()) {
+            throw new StoreException(StoreException.Kind.INVALID, problems.get(0));
+        }
+        owner.setAutoCommit(false);
+        int documents = 0;
+        int revisions = 0;
+        try (Statement statement = owner.createStatement()) {
+            statement.execute("UPDATE scrimp.write_lock SET writes = writes + 1; NOTIFY scrimp_changes");
+        }
+        for (Document document : files.current().documents().values()) {
+            List<Revision> missing = missing(files, document, owner);
+            for (Revision revision : missing) {
+                append(owner, revision);
+            }
+            if (!missing.isEmpty()) {
+                put(owner, document.current());
+                documents++;
+                revisions += missing.size();
+            }
+        }
+        owner.commit();
+        owner.setAutoCommit(true);
+        return new Moved(documents, revisions);
+    }
+
+    /** The oldest first. Without conflicts, the current revision has the highest number. */
+    private static List<Revision> missing(EmbeddedFiles files, Document document, Connection connection)
+            throws SQLException, StoreException {
+        Revision current = document.current();
+        DocumentKey key = current.key();
+        if (!document.conflicts().isEmpty()) {
+            throw new StoreException(
+                    StoreException.Kind.CHANGED,
+                    key + " has a conflict; decide it at /api/v1/config/" + key + "/conflicts first");
+        }
+        List<Revision> there = ChangeLog.history(connection, key, EmbeddedFiles.MAX_REMEMBERED);
+        if (there.isEmpty()) {
+            return files.revisions(key);
+        }
+        Revision latest = there.get(0);
+        if (files.knows(key, latest.id())) {
+            return files.revisions(key).stream()
+                    .filter(revision -> revision.number() > latest.number())
+                    .toList();
+        }
+        if (latest.content().equals(current.content())
+                || there.stream().anyMatch(revision -> revision.id().equals(current.id()))) {
+            return List.of();
+        }
+        throw new StoreException(
+                StoreException.Kind.CHANGED,
+                key + " was changed both here and in the database; give it the same content in both first");
+    }
+
+    private static void append(Connection owner, Revision revision) throws SQLException {
+        try (PreparedStatement insert = ChangeLog.prepare(
+                owner,
+                "INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at,"
+                        + " comment) SELECT coalesce(max(serial), 0) + 1, ?, ?, ?, ?, ?, nullif(?, ''), ?, ?, ?"
+                        + " FROM scrimp.changes",
+                revision.key().kind(),
+                revision.key().name(),
+                revision.id(),
+                revision.number(),
+                owner.createArrayOf("text", revision.parents().toArray()),
+                revision.content().orElse(""),
+                revision.author(),
+                revision.time().atOffset(ZoneOffset.UTC),
+                revision.comment())) {
+            insert.execute();
+        }
+    }
+
+    private static void put(Connection owner, Revision current) throws SQLException {
+        try (PreparedStatement call = ChangeLog.prepare(
+                owner,
+                "SELECT scrimp.put_document(?, ?, nullif(?, ''))",
+                current.key().kind(),
+                current.key().name(),
+                current.content().orElse(""))) {
+            call.execute();
+        }
+    }
+
+    /**
+     * Merges the documents of the database into the files, with as much history as the embedded store keeps.
+     *
+     * @throws StoreException before anything is written, if a document is not valid or there are too many
+     */
+    public static Moved toEmbedded(Connection connection, EmbeddedFiles files, ConfigurationRules rules)
+            throws SQLException, IOException, StoreException {
+        Mirror all = new ChangeLog(rules).readFirst(connection, Mirror.EMPTY);
+        if (!all.refusals().isEmpty()) {
+            throw new StoreException(StoreException.Kind.INVALID, all.refusals().get(0));
+        }
+        long count = all.entries().stream().filter(entry -> !entry.deleted()).count();
+        if (count > EmbeddedFiles.MAX_DOCUMENTS) {
+            throw new StoreException(
+                    StoreException.Kind.LIMIT,
+                    "the database has " + count + " documents, but the embedded store takes "
+                            + EmbeddedFiles.MAX_DOCUMENTS + "; delete some first");
+        }
+        // Also those that were deleted long ago, or they would come back.
+        Set<DocumentKey> keys = new TreeSet<>(files.current().documents().keySet());
+        all.entries().forEach(entry -> keys.add(entry.key()));
+        int documents = 0;
+        int revisions = 0;
+        for (DocumentKey key : keys) {
+            List<Revision> history = ChangeLog.history(connection, key, EmbeddedFiles.MAX_REMEMBERED);
+            if (!history.isEmpty()) {
+                merge(files, key, history);
+                documents++;
+                revisions += files.revisions(key).size();
+            }
+        }
+        return new Moved(documents, revisions);
+    }
+
+    /**
+     * The embedded store takes a revision only if its id fits its content. That is not so where the database spells a number or an
+     * escape in another way. Such a revision and those after it get new ids.
+     */
+    private static void merge(EmbeddedFiles files, DocumentKey key, List<Revision> newestFirst) throws IOException {
+        List<Revision> history = new ArrayList<>(newestFirst);
+        Collections.reverse(history);
+        Map<String, String> newIds = new HashMap<>();
+        List<Revision> revisions = new ArrayList<>();
+        List<String> replaced = new ArrayList<>();
+        // If the log was shortened, nothing links it to what the files have from before the move to the database.
+        Revision oldest = history.get(0);
+        for (Revision before : files.revisions(key)) {
+            if (before.number() < oldest.number() && !before.time().isAfter(oldest.time())) {
+                replaced.add(before.id());
+            }
+        }
+        for (Revision written : history) {
+            List<String> parents = written.parents().stream()
+                    .map(id -> newIds.getOrDefault(id, id))
+                    .toList();
+            replaced.addAll(parents);
+            // The files know more about their own revisions than the database does.
+            ChangeLog.compact(written)
+                    .filter(old -> !files.knows(key, old.id()))
+                    .ifPresent(old -> {
+                        Revision revision = new Revision(
+                                        "",
+                                        key,
+                                        old.number(),
+                                        parents,
+                                        old.content(),
+                                        old.author(),
+                                        old.time(),
+                                        old.comment())
+                                .withId();
+                        newIds.put(old.id(), revision.id());
+                        revisions.add(revision);
+                    });
+        }
+        files.merge(key, revisions, replaced);
+    }
+
+    /**
+     * Deletes the revisions that were replaced some days ago or earlier. A document keeps its latest revision, and all of them
+     * while the latest one is not valid. Others may read and write meanwhile. The database cannot do that by itself: only
+     * this program knows which revision is valid.
+     *
+     * @param owner a connection of the role that owns the tables. Close it after an exception
+     * @param keepDays 0 or more
+     * @return how many revisions were deleted
+     */
+    public static long prune(Connection owner, ConfigurationRules rules, int keepDays) throws SQLException {
+        Mirror checked = new ChangeLog(rules).readFirst(owner, Mirror.EMPTY);
+        Object[] refused = checked.entries().stream()
+                .filter(entry -> entry.refusal().isPresent())
+                .map(entry -> entry.key().toString())
+                .toArray();
+        // Later changes were not checked. If one is not valid, the revision before it is still needed.
+        try (PreparedStatement delete = ChangeLog.prepare(
+                owner,
+                "DELETE FROM scrimp.changes c USING (SELECT kind, name, max(number) AS number FROM scrimp.changes"
+                        + " WHERE serial <= ? AND now() - changed_at >= make_interval(days => ?) GROUP BY kind, name) kept"
+                        + " WHERE (c.kind, c.name) = (kept.kind, kept.name) AND c.number < kept.number"
+                        + " AND c.kind || '/' || c.name <> ALL (?)",
+                checked.serial(),
+                keepDays,
+                owner.createArrayOf("text", refused))) {
+            return delete.executeLargeUpdate();
+        }
+    }
+}

@@ -1,0 +1,278 @@
+package io.scrimplb.app.fleet.tree;
+
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.routing.registry.ClosedPath;
+import io.scrimplb.app.routing.registry.ServedApplication;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Branch;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Member;
+import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import io.scrimplb.proxy.spec.HstsSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.proxy.telemetry.EndpointFact;
+import io.scrimplb.proxy.telemetry.UpstreamCondition;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What a child announces to its parents: one endpoint for each version of each application that it serves.
+ *
+ * @param problems what is left out or cannot be served, and why, one line each
+ */
+public record BranchAnnouncement(List<Application> applications, List<String> problems) {
+
+    /** The range of {@link Application#weight}. Parents use the sum in the branch. */
+    private static final int MAX_PLAIN_WEIGHT = 1_000;
+
+    /** A load balancer that answers itself counts as one endpoint with the default weight. */
+    private static final int RESPONDER_WEIGHT = 100;
+
+    /** How an endpoint counts for the parents, the best first. */
+    public enum Fitness {
+        FIT(Branch.State.FIT),
+        DOUBTED(Branch.State.DOUBTED),
+        STOPPED(Branch.State.STOPPED),
+        /** It gets no requests at all, so it is not announced. */
+        OUT_OF_SERVICE(Branch.State.STOPPED);
+
+        private final Branch.State state;
+
+        Fitness(Branch.State state) {
+            this.state = state;
+        }
+
+        /** A version that waits here is fit, because the parents decide about versions for their clients. So is a held one. */
+        static Fitness of(UpstreamCondition.OfEndpoint endpoint) {
+            Set<EndpointFact> facts = endpoint.facts().keySet();
+            if (facts.contains(EndpointFact.DRAINING) || facts.contains(EndpointFact.DISABLED)) {
+                return OUT_OF_SERVICE;
+            }
+            return Set.of(EndpointFact.WAITING, EndpointFact.HELD, EndpointFact.SLEEPING)
+                            .containsAll(facts)
+                    ? FIT
+                    : endpoint.stopped() ? STOPPED : DOUBTED;
+        }
+    }
+
+    /**
+     * An endpoint as the proxy names it.
+     *
+     * @param address as {@link io.scrimplb.proxy.endpoint.Endpoint#label}
+     */
+    public record EndpointName(String application, String member, String address) {}
+
+    /** The endpoints that are not fit. */
+    public static Map<EndpointName, Fitness> unfit(Collection<UpstreamCondition> conditions) {
+        Map<EndpointName, Fitness> unfit = new HashMap<>();
+        for (UpstreamCondition condition : conditions) {
+            for (UpstreamCondition.OfEndpoint endpoint : condition.endpoints()) {
+                Fitness fitness = Fitness.of(endpoint);
+                if (fitness != Fitness.FIT) {
+                    unfit.put(
+                            new EndpointName(condition.application(), endpoint.member(), endpoint.backend()), fitness);
+                }
+            }
+        }
+        return unfit;
+    }
+
+    /**
+     * @param self this load balancer in its own cluster
+     * @param ports as {@link ParentPorts#ports}
+     * @param unfit as {@link #unfit}
+     */
+    public static BranchAnnouncement of(
+            Member self,
+            List<ServedApplication> served,
+            Map<ParentPorts.Key, Integer> ports,
+            Map<EndpointName, Fitness> unfit) {
+        List<Application> applications = new ArrayList<>();
+        List<String> problems = new ArrayList<>();
+        for (ServedApplication application : served) {
+            Consumer<String> problem = line -> problems.add("application " + application.name() + " " + line);
+
+            List<String> path = path(application, self);
+            Optional<Routes> routes = routes(application, problem);
+            if (application.versions().size() > Branch.MAX_VERSIONS) {
+                problem.accept("has more than " + Branch.MAX_VERSIONS + " versions; the others are not announced");
+            }
+            if (needsClientCertificate(application)) {
+                problem.accept("has client-ca, but only the top of a tree can ask for a certificate, so the clients of"
+                        + " the parents get 503: set that filter at the top instead");
+            }
+            for (ServedApplication.Version version :
+                    application.versions().stream().limit(Branch.MAX_VERSIONS).toList()) {
+                Integer port = ports.get(new ParentPorts.Key(application.name(), version.text()));
+                if (port == null) {
+                    problem.accept("is not announced in full: parents.ports has no free port, or "
+                            + ParentPorts.MAX_PORTS + " are in use");
+                } else if (routes.isPresent()) {
+                    branch(application, version, path, unfit)
+                            .ifPresent(branch ->
+                                    applications.add(announced(application, version, routes.get(), port, branch)));
+                }
+            }
+        }
+        return new BranchAnnouncement(applications, problems);
+    }
+
+    /** The routes that the parents have to keep closed. They cannot tell by themselves, because a child announces no filters. */
+    static List<Application> closed(Member self, List<ClosedPath> entries) {
+        List<Application> closed = new ArrayList<>();
+        for (ClosedPath entry : entries) {
+            Claims tenant = entry.rights().unlimited() ? null : entry.rights();
+            Branch branch = new Branch(List.of(Branch.nameOf(self)), 1, 0, Branch.State.STOPPED, tenant);
+            for (ClosedPath.Place place : entry.places()) {
+                closed.add(new Application(
+                                entry.name(),
+                                place.domains(),
+                                place.paths(),
+                                place.listenPort(),
+                                Application.NO_PORT,
+                                place.protocol(),
+                                null,
+                                0,
+                                ApplicationOptions.NONE,
+                                branch)
+                        .closed(closed.size()));
+            }
+        }
+        return closed;
+    }
+
+    private static boolean needsClientCertificate(ServedApplication application) {
+        return AuthSpec.protects(
+                application.upstream().filters().stream()
+                        .filter(filter -> filter.unconditional() instanceof ClientCertificateSpec)
+                        .toList(),
+                application.routes().keySet());
+    }
+
+    /** The longest one, as {@link Branch#path} asks for. Of equal ones always the same. */
+    private static List<String> path(ServedApplication application, Member self) {
+        List<String> path = new ArrayList<>(application.versions().stream()
+                .flatMap(version -> version.endpoints().stream())
+                .flatMap(endpoint -> Stream.ofNullable(endpoint.branch()))
+                .map(Branch::path)
+                .max(Comparator.<List<String>>comparingInt(List::size).thenComparing(Object::toString))
+                .orElse(List.of()));
+        path.add(Branch.nameOf(self));
+        return path;
+    }
+
+    /** Sums up the endpoints that are in the best state. Empty if none is in service. */
+    private static Optional<Branch> branch(
+            ServedApplication application,
+            ServedApplication.Version version,
+            List<String> path,
+            Map<EndpointName, Fitness> unfit) {
+        if (version.endpoints().isEmpty()) {
+            return Optional.of(new Branch(path, 1, RESPONDER_WEIGHT, Branch.State.FIT, application.tenant()));
+        }
+        Map<Fitness, List<ServedApplication.Endpoint>> byFitness = version.endpoints().stream()
+                .collect(Collectors.groupingBy(endpoint -> unfit.getOrDefault(
+                        new EndpointName(application.name(), endpoint.member(), Endpoint.label(endpoint.address())),
+                        Fitness.FIT)));
+        Fitness best = Collections.min(byFitness.keySet());
+        if (best == Fitness.OUT_OF_SERVICE) {
+            return Optional.empty();
+        }
+        long endpoints = 0;
+        long weight = 0;
+        for (ServedApplication.Endpoint endpoint : byFitness.getOrDefault(best, List.of())) {
+            Branch below = endpoint.branch();
+            endpoints += below == null ? 1 : below.endpoints();
+            weight += endpoint.weight();
+        }
+        return Optional.of(new Branch(
+                path,
+                (int) Math.min(endpoints, Branch.MAX_ENDPOINTS),
+                (int) Math.min(weight, Branch.MAX_WEIGHT),
+                best.state,
+                application.tenant()));
+    }
+
+    /** Every path on every domain. */
+    private record Routes(List<String> domains, List<String> paths) {}
+
+    /** An announcement has the same paths on all its domains. To join different ones would claim routes that are not served. */
+    private static Optional<Routes> routes(ServedApplication application, Consumer<String> problem) {
+        if (application.onOtherPorts()) {
+            problem.accept("has several listen ports, and only the routes of " + application.port()
+                    + " are announced: give all its backends the same listen-port");
+        }
+        if (application.protocol().takesWholePort()) {
+            return Optional.of(new Routes(List.of(), List.of("/")));
+        }
+        Map<Set<String>, List<String>> byPaths = new LinkedHashMap<>();
+        application.routes().forEach((host, paths) -> {
+            // An IPv6 address names this machine, not a parent.
+            if (!host.startsWith("[")) {
+                byPaths.computeIfAbsent(paths, same -> new ArrayList<>()).add(host);
+            }
+        });
+        Optional<Routes> largest = byPaths.entrySet().stream()
+                .max(Comparator.comparingInt(
+                        group -> group.getKey().size() * group.getValue().size()))
+                .map(group -> new Routes(
+                        group.getValue().contains(Claims.ANY_DOMAIN) ? List.of() : group.getValue(),
+                        List.copyOf(group.getKey())));
+        if (byPaths.size() > 1) {
+            problem.accept(
+                    "has different paths on its domains, and only some domains are announced: give all its backends the same domains and paths");
+        }
+        return largest;
+    }
+
+    private static Application announced(
+            ServedApplication application, ServedApplication.Version version, Routes routes, int port, Branch branch) {
+        return new Application(
+                application.name(),
+                routes.domains(),
+                routes.paths(),
+                application.protocol().takesWholePort() ? Integer.valueOf(application.port()) : application.askedPort(),
+                port,
+                application.protocol(),
+                version.text().isEmpty() ? null : version.text(),
+                Math.min(branch.weight(), MAX_PLAIN_WEIGHT),
+                options(application, version),
+                branch);
+    }
+
+    private static ApplicationOptions options(ServedApplication application, ServedApplication.Version version) {
+        UpstreamSpec upstream = application.upstream();
+        return new ApplicationOptions(
+                // The child has not the application's certificate. It verifies that one itself.
+                application.protocol() == ApplicationProtocol.HTTPS
+                        ? new ApplicationOptions.BackendTls(null, null, true)
+                        : null,
+                switch (upstream.connection().proxyProtocol()) {
+                    case NONE -> null;
+                    case V1 -> ApplicationOptions.ProxyProtocol.V1;
+                    case V2 -> ApplicationOptions.ProxyProtocol.V2;
+                },
+                upstream.filters().stream()
+                        .filter(HstsSpec.class::isInstance)
+                        .map(HstsSpec.class::cast)
+                        .map(hsts -> new ApplicationOptions.Hsts(hsts.maxAge().toSeconds(), hsts.includeSubDomains()))
+                        .findFirst()
+                        .orElse(null),
+                version.settings(),
+                version.compatibleWith());
+    }
+}

@@ -1,0 +1,75 @@
+package io.scrimplb.app.fleet.tree;
+
+import io.scrimplb.app.core.cluster.RefusalReports;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Role;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What keeps a load balancer's applications from its parents. Thread-safe. */
+final class ParentProblems {
+
+    private static final Logger log = LoggerFactory.getLogger(ParentProblems.class);
+
+    private static final String OBJECT = "parents";
+
+    /** Lines about applications that are not announced. Members cause them. */
+    private static final int MAX_LEFT_OUT = 20;
+
+    private final RefusalReports refusals = new RefusalReports();
+    private final Problems leftOut = new Problems();
+    private final Problems fromCluster = new Problems();
+    private Optional<Problem> missing = Optional.of(noParent());
+
+    private static Problem noParent() {
+        return new Problem(
+                OBJECT,
+                "no parent is found: check load-balancer-config.parents, and that a parent runs",
+                Instant.now());
+    }
+
+    synchronized void viewChanged(ClusterView view) {
+        refusals.viewChanged(view);
+        boolean found = view.members().stream().anyMatch(member -> member.role() == Role.LOAD_BALANCER);
+        missing = found ? Optional.empty() : missing.or(() -> Optional.of(noParent()));
+    }
+
+    /** Takes all that a parent refuses. */
+    void reported(Member parent, List<String> lines) {
+        refusals.reported(parent, lines);
+    }
+
+    /** Takes all that this load balancer does not announce. Logs each new line. */
+    synchronized void leftOut(List<String> lines) {
+        leftOut.set(OBJECT, lines.stream().distinct().limit(MAX_LEFT_OUT).toList())
+                .begun()
+                .forEach(problem -> log.warn("{}: {}", OBJECT, problem.message()));
+    }
+
+    synchronized void problemFound(String message) {
+        fromCluster.report(new Problem(new Subject("cluster", "of the parents"), message, Instant.now()));
+    }
+
+    /** Takes the reason why no parent is found. */
+    synchronized void notFound(String message) {
+        missing = missing.map(known -> new Problem(OBJECT, message, known.since()));
+    }
+
+    synchronized List<Problem> list() {
+        List<Problem> all = new ArrayList<>(leftOut.get());
+        missing.ifPresent(all::add);
+        all.addAll(fromCluster.recent(Instant.now()));
+        refusals.problems()
+                .forEach(refused ->
+                        all.add(new Problem(OBJECT, refused.object() + ": " + refused.message(), refused.since())));
+        return all;
+    }
+}

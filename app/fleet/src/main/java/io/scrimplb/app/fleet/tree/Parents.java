@@ -1,0 +1,381 @@
+package io.scrimplb.app.fleet.tree;
+
+import io.scrimplb.app.fleet.config.ParentsConfig;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.cluster.AddressWatcher;
+import io.scrimplb.app.core.cluster.ClusterAddress;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.cluster.ClusterSetup;
+import io.scrimplb.app.core.cluster.CredentialRenewal;
+import io.scrimplb.app.core.cluster.KnownSeeds;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.routing.condition.ConditionReports;
+import io.scrimplb.app.routing.condition.DrainTracker;
+import io.scrimplb.app.routing.registry.ClosedPath;
+import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.app.routing.registry.ServedApplication;
+import io.scrimplb.app.routing.tunnel.OutboundTunnels;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.DrainProgress;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Membership;
+import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.proxy.ProxyEngine;
+import io.scrimplb.proxy.spec.CertificateSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.SpecProblem;
+import io.scrimplb.seed.SeedProvider;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A load balancer's part in the cluster of its parents, where it is a backend. Opens the ports for them, and announces what is
+ * served there. Thread-safe.
+ */
+public final class Parents implements Feature {
+
+    /**
+     * Least time between two polls of the endpoints, ms; up to twice as long by chance. Else two load balancers that are each other's
+     * parents could accept and refuse each other in step for ever.
+     */
+    private static final int POLL_MILLIS = 100;
+
+    /** Time for the parents to choose other children before this one drains. */
+    private static final Duration GOODBYE = Duration.ofSeconds(2);
+
+    /** Tries to find free ports for one spec. */
+    private static final int BIND_TRIES = 10;
+
+    private final ParentsConfig config;
+    private final Path state;
+    private final ProxyEngine proxy;
+    private final Registry registry;
+    private final Supplier<CertificateSpec> fallback;
+    private final SavedState file;
+    private final Supplier<Membership> own;
+    private final InetAddress listenAddress;
+    private final ParentProblems problems = new ParentProblems();
+    private final DrainTracker drains = new DrainTracker();
+    private final Worker worker = Worker.named("parents");
+
+    /** Only for the control thread. Null before {@link #start}. */
+    private volatile @Nullable ParentPorts ports;
+
+    private volatile ProxySpec inForce = ProxySpec.empty();
+
+    /** Null before the first spec. To announce nothing then would take back what an earlier run has announced. */
+    private volatile @Nullable Served served;
+
+    private volatile @Nullable SeedProvider seeds;
+    private volatile @Nullable Membership membership;
+    private volatile @Nullable AddressWatcher addressWatcher;
+    private volatile Optional<OutboundTunnels> tunnels = Optional.empty();
+
+    /** Guards the addresses. Not this, because a thread of the membership must not wait for an announcement. */
+    private final Object admission = new Object();
+
+    private ParentAddresses addresses = new ParentAddresses(Set.of());
+    private volatile Set<InetAddress> admitted = Set.of();
+
+    // Guarded by this.
+    private SavedBranch saved = SavedBranch.NOTHING;
+    private @Nullable Inputs announced;
+    private Announcement current = Announcement.NONE;
+    private boolean ended;
+    private volatile @Nullable CredentialRenewal renewal;
+
+    /** Where the parents reach this load balancer; null for its address in their cluster. */
+    private @Nullable String address;
+
+    /** @param known number of applications in the registry */
+    private record Served(
+            List<ServedApplication> applications,
+            Map<ParentPorts.Key, Integer> ports,
+            int known,
+            List<ClosedPath> closed) {}
+
+    /** All that an announcement depends on. */
+    private record Inputs(
+            Member self, Served served, Map<BranchAnnouncement.EndpointName, BranchAnnouncement.Fitness> unfit) {}
+
+    /**
+     * @param registry is used only in calls from the control thread
+     * @param state the directory in which it keeps its credential for the parents
+     * @param own the membership in this load balancer's own cluster
+     * @param listenAddress of the listeners for clients
+     */
+    public Parents(
+            ParentsConfig config,
+            ProxyEngine proxy,
+            Registry registry,
+            Supplier<CertificateSpec> fallback,
+            SavedStates files,
+            Path state,
+            Supplier<Membership> own,
+            InetAddress listenAddress) {
+        this.config = config;
+        this.proxy = proxy;
+        this.registry = registry;
+        this.fallback = fallback;
+        this.file = files.file("parents.txt", "after a restart, the parents have to learn new ports");
+        this.state = state;
+        this.own = own;
+        this.listenAddress = listenAddress;
+    }
+
+    @Override
+    public void open(FeatureContext context) {
+        context.addProblems(this::problems);
+    }
+
+    /** Joins the parents' cluster in the background. Has to come before the first spec. */
+    @Override
+    public void start() throws StartException {
+        SavedBranch before = file.read(text -> SavedBranch.parse(text, mark())).orElse(SavedBranch.NOTHING);
+        boolean onlyTunnels = config.tunnel() == TunnelMode.ON;
+        InetAddress at = onlyTunnels
+                ? InetAddress.getLoopbackAddress()
+                : config.cluster().bindAddress().orElse(listenAddress);
+        ports = new ParentPorts(config.ports(), at, before.ports());
+        synchronized (this) {
+            saved = before;
+            address = config.cluster()
+                    .advertiseAddress()
+                    .map(InetAddress::getHostAddress)
+                    .orElse(null);
+        }
+        synchronized (admission) {
+            addresses = new ParentAddresses(before.parents());
+            admit(before.parents());
+        }
+        KnownSeeds provider = new KnownSeeds(ClusterSetup.seedProvider(config.seedSource()));
+        seeds = provider;
+        ClusterAddress place =
+                ClusterAddress.of(config.cluster(), config.seedSource().resolver(), Role.BACKEND);
+        ClusterIdentity identity = ClusterIdentity.of(config.cluster(), Role.BACKEND, Optional.of(state));
+        Membership joined = ClusterSetup.join(identity, Role.BACKEND, place, provider, new Events());
+        membership = joined;
+        renewal = CredentialRenewal.ofBackend(identity);
+        renewal.start(joined);
+        if (config.tunnel() != TunnelMode.OFF) {
+            tunnels = joined.tunnels().map(port -> new OutboundTunnels(port, proxy::fromParent, Optional::empty));
+            connectTunnels();
+        }
+        ClusterAddress.search(config.cluster(), config.seedSource().resolver())
+                .filter(search -> !onlyTunnels)
+                .ifPresent(search -> addressWatcher = AddressWatcher.start(joined, provider, search, this::moved));
+        worker.every(
+                pause(), Parents::pause, () -> announceChanges(own.get().view().self(), joined));
+    }
+
+    /** Asks for the view under a lock, so that an older one cannot follow a newer one. */
+    private void connectTunnels() {
+        synchronized (admission) {
+            tunnels.ifPresent(
+                    own -> own.viewChanged(Objects.requireNonNull(membership).view()));
+        }
+    }
+
+    private synchronized void moved(InetAddress next) {
+        address = ClusterAddress.announced(config.cluster(), next);
+        announced = null;
+    }
+
+    /** Applies a spec with the ports for the parents. On the control thread. */
+    public List<SpecProblem> apply(ProxySpec spec) {
+        ParentPorts table = Objects.requireNonNull(ports, "not joined");
+        List<ServedApplication> applications = registry.served();
+        List<SpecProblem> found;
+        int tries = 0;
+        do {
+            found = proxy.apply(table.extend(spec, applications, fallback, Instant.now()));
+        } while (table.giveUpBusy(found, Instant.now()) && ++tries < BIND_TRIES);
+        inForce = spec;
+        served = new Served(applications, table.ports(), registry.applicationCount(), registry.closedPaths());
+        return found;
+    }
+
+    /** Takes changes that leave the spec as it is, such as another path. On the control thread. */
+    public void follow() {
+        Served before = served;
+        if (before != null
+                && !(registry.served().equals(before.applications())
+                        && registry.closedPaths().equals(before.closed()))) {
+            apply(inForce);
+        }
+    }
+
+    private static Duration pause() {
+        return Duration.ofMillis(POLL_MILLIS + ThreadLocalRandom.current().nextInt(POLL_MILLIS));
+    }
+
+    private synchronized void announceChanges(Member self, Membership parents) {
+        Served now = served;
+        if (ended || now == null) {
+            return;
+        }
+        // Before the announcement, so that its first request is let in.
+        see(parents.view());
+        Inputs inputs =
+                new Inputs(self, now, BranchAnnouncement.unfit(proxy.traffic().conditions()));
+        save(new SavedBranch(admitted, inputs.served().ports()));
+        if (inputs.equals(announced)) {
+            return;
+        }
+        BranchAnnouncement next = BranchAnnouncement.of(
+                self, inputs.served().applications(), inputs.served().ports(), inputs.unfit());
+        problems.leftOut(next.problems());
+        List<Application> all = new ArrayList<>(next.applications());
+        all.addAll(BranchAnnouncement.closed(self, now.closed()));
+        if (announced == null || !all.equals(current.applications())) {
+            // An application that is down or drained here is missing too, but the registry still has it.
+            boolean complete = next.applications().stream()
+                            .map(Application::name)
+                            .distinct()
+                            .count()
+                    == now.known();
+            current = new Announcement(current.revision() + 1, address, all, false, config.tunnel(), complete);
+            parents.announce(current);
+        }
+        announced = inputs;
+    }
+
+    private void see(ClusterView view) {
+        synchronized (admission) {
+            addresses.see(
+                    view,
+                    parent -> Optional.ofNullable(membership).flatMap(joined -> joined.seedAddress(parent)),
+                    Instant.now());
+            Set<InetAddress> next = addresses.addresses();
+            if (!next.equals(admitted)) {
+                admit(next);
+            }
+        }
+    }
+
+    private void admit(Set<InetAddress> parents) {
+        admitted = parents;
+        proxy.admitParents(ParentAddresses.admitted(parents, config.sourceAddresses(), config.tunnel()));
+    }
+
+    /** Identifies the parents, without a secret. */
+    private String mark() {
+        return ClusterSetup.mark(config.cluster()).text() + " "
+                + config.seedSource().provider() + " "
+                + config.seedSource().providerConfig().toString().hashCode() % 1_000;
+    }
+
+    private void save(SavedBranch next) {
+        if (!next.equals(saved)) {
+            saved = next;
+            var unused = file.save(() -> next.text(mark()));
+        }
+    }
+
+    /** What a person has to fix. */
+    private List<Problem> problems() {
+        List<Problem> all = problems.list();
+        Optional.ofNullable(addressWatcher).flatMap(AddressWatcher::problem).ifPresent(all::add);
+        tunnels.ifPresent(own -> all.addAll(own.problems()));
+        return all;
+    }
+
+    /** Tells the parents that this load balancer stops, waits until they send their requests elsewhere, and leaves. */
+    @Override
+    public void leave() {
+        Membership joined = membership;
+        if (joined == null) {
+            return;
+        }
+        synchronized (this) {
+            ended = true;
+            joined.announce(new Announcement(
+                    current.revision() + 1, current.advertiseAddress(), current.applications(), true, config.tunnel()));
+        }
+        new ConditionReports(condition -> {
+                    drains.asked(condition.drain());
+                    joined.condition(condition);
+                })
+                .leave();
+        try {
+            // Its tunnels stay open for the last requests.
+            drains.awaitLeave(GOODBYE, () -> false);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        release();
+    }
+
+    /** Leaves the parents' cluster. Their ports and tunnels stay open for the last requests. Idempotent. */
+    @Override
+    public void release() {
+        synchronized (this) {
+            ended = true;
+        }
+        worker.close();
+        Optional.ofNullable(renewal).ifPresent(CredentialRenewal::close);
+        Optional.ofNullable(addressWatcher).ifPresent(AddressWatcher::close);
+        Optional.ofNullable(membership).ifPresent(Membership::close);
+        Optional.ofNullable(seeds).ifPresent(SeedProvider::close);
+    }
+
+    @Override
+    public void close() {
+        release();
+        // The end of a response may still be on its way.
+        tunnels.ifPresent(OutboundTunnels::drain);
+        tunnels.ifPresent(OutboundTunnels::close);
+    }
+
+    private final class Events implements MembershipEvents {
+
+        @Override
+        public void viewChanged(ClusterView view) {
+            see(view);
+            connectTunnels();
+            drains.viewChanged(view);
+            problems.viewChanged(view);
+            Optional.ofNullable(addressWatcher).ifPresent(AddressWatcher::checkSoon);
+        }
+
+        @Override
+        public void reported(Member parent, List<String> lines) {
+            problems.reported(parent, lines);
+        }
+
+        @Override
+        public void progressed(Member parent, DrainProgress progress) {
+            drains.progressed(parent, progress);
+        }
+
+        @Override
+        public void problemFound(String message) {
+            problems.problemFound(message);
+        }
+
+        @Override
+        public void notFound(String message) {
+            problems.notFound(message);
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package io.scrimplb.app.fleet.tree;
+
+import io.scrimplb.seed.io.IpLiteral;
+import java.net.InetAddress;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * What a child keeps on disk, so that its parents are served as before right after a restart.
+ *
+ * @param parents their addresses
+ * @param ports where they reach each version of each application
+ */
+public record SavedBranch(Set<InetAddress> parents, Map<ParentPorts.Key, Integer> ports) {
+
+    public static final SavedBranch NOTHING = new SavedBranch(Set.of(), Map.of());
+
+    private static final Pattern PORT = Pattern.compile("port ([0-9]{1,5}) (\\S+) (.*)");
+    private static final String PARENT = "parent ";
+
+    /**
+     * Leaves out lines that it cannot read.
+     *
+     * @param cluster identifies the parents; the addresses of other parents are not used
+     */
+    public static SavedBranch parse(String text, String cluster) {
+        Set<InetAddress> parents = new HashSet<>();
+        Map<ParentPorts.Key, Integer> ports = new LinkedHashMap<>();
+        boolean same = text.startsWith(cluster + '\n');
+        text.lines().forEach(line -> {
+            Matcher port = PORT.matcher(line);
+            if (port.matches()) {
+                ports.put(new ParentPorts.Key(port.group(2), port.group(3)), Integer.parseInt(port.group(1)));
+            } else if (same && line.startsWith(PARENT)) {
+                IpLiteral.parse(line.substring(PARENT.length())).ifPresent(parents::add);
+            }
+        });
+        return new SavedBranch(parents, ports);
+    }
+
+    /** The content of the file. */
+    public String text(String cluster) {
+        StringBuilder text = new StringBuilder(cluster).append('\n');
+        parents.forEach(
+                parent -> text.append(PARENT).append(parent.getHostAddress()).append('\n'));
+        ports.forEach(
+                (key, port) -> text.append("port " + port + ' ' + key.application() + ' ' + key.version() + '\n'));
+        return text.toString();
+    }
+}

@@ -1,0 +1,91 @@
+package io.scrimplb.app.fleet.vip;
+
+import io.scrimplb.app.fleet.config.VirtualIpConfig;
+import io.scrimplb.app.core.process.program.Program;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The operator's program that moves a floating IP: {@code PROGRAM take|release ADDRESS...}. Thread-safe. */
+final class FloatingIpHook {
+    private static final Logger log = LoggerFactory.getLogger(FloatingIpHook.class);
+
+    private final Path program;
+    private final List<VirtualIpConfig.Address> addresses;
+    private final Executor thread;
+    private final Consumer<Optional<IOException>> taken;
+
+    // Guarded by this.
+    private boolean wanted;
+    private boolean due;
+    private boolean runsTake;
+
+    /**
+     * @param thread runs one task at a time
+     * @param taken is called on that thread after each {@code take}, with its failure if there was one
+     */
+    FloatingIpHook(
+            Path program,
+            List<VirtualIpConfig.Address> addresses,
+            Executor thread,
+            Consumer<Optional<IOException>> taken) {
+        this.program = program;
+        this.addresses = addresses;
+        this.thread = thread;
+        this.taken = taken;
+    }
+
+    void check() throws IOException {
+        if (!Files.isRegularFile(program) || !Files.isExecutable(program)) {
+            throw new IOException("the hook " + program + " is missing or cannot be executed; check it with 'ls -l'");
+        }
+    }
+
+    /** Does not block. A call replaces one that has not begun, so calls do not pile up behind a slow one, and the last one is right. */
+    synchronized void call(boolean take) {
+        wanted = take;
+        if (!due) {
+            due = true;
+            thread.execute(this::run);
+        }
+    }
+
+    /** Whether a call may still move the address here. */
+    synchronized boolean isTaking() {
+        return runsTake || (due && wanted);
+    }
+
+    private void run() {
+        boolean take;
+        synchronized (this) {
+            due = false;
+            take = wanted;
+            runsTake = take;
+        }
+        List<String> command = new ArrayList<>(List.of(program.toString(), take ? "take" : "release"));
+        addresses.forEach(address -> command.add(address.ip().getHostAddress()));
+        Optional<IOException> failure = Optional.empty();
+        try {
+            Program.run(command, Duration.ofNanos(VipElection.LONGEST_HOOK_NANOS));
+        } catch (IOException e) {
+            failure = Optional.of(e);
+        } finally {
+            synchronized (this) {
+                runsTake = false;
+            }
+        }
+        if (take) {
+            taken.accept(failure);
+        } else {
+            failure.ifPresent(e -> log.warn("{}", e.getMessage()));
+        }
+    }
+}

@@ -1,0 +1,392 @@
+package io.scrimplb.app.fleet.vip;
+
+import io.scrimplb.app.core.metrics.Metrics.Descriptor;
+import io.scrimplb.app.fleet.config.VirtualIpConfig;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.proxy.telemetry.ListenerCounters;
+import io.scrimplb.proxy.telemetry.TrafficCounters;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Shares addresses with the load balancers that have the same ones in their configuration. Thread-safe: one thread owns the election and
+ * the interface. The hook and {@code arping} have threads of their own, because they are slow.
+ */
+public final class VirtualIp implements Feature {
+    public static final Descriptor VIRTUAL_IP_HELD = new Descriptor(
+            "scrimp_virtual_ip_held", "1 on the load balancer that holds the virtual IP, 0 on those that wait for it.");
+
+
+    private static final Logger log = LoggerFactory.getLogger(VirtualIp.class);
+
+    /** Load balancers that are not known to share the address get only every fourth advertisement. */
+    private static final int TICKS_PER_BROADCAST = 4;
+
+    private static final int TICKS_PER_RENEWAL = 2;
+    /** Ticks after a takeover. A later one could come from a host that was cut off and has just returned. */
+    private static final Set<Long> ANNOUNCEMENTS = Set.of(0L, 4L);
+    /** After a failure, another load balancer gets its chance for this long. Then this one tries again. */
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** How long a load balancer looks for its cluster, and so for the holder, before it acts alone. */
+    private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private static final long HANDOVER_SECONDS = 3;
+
+    private final String name;
+    private final String device;
+    private final Peers peers;
+    private final Topic<VipAdvertisement> topic;
+    private final BooleanSupplier ready;
+    private final Runnable added;
+    private final HandoverFile handoverFile;
+    private final @Nullable KernelAddresses kernel;
+    private final @Nullable AddressProbe probe;
+    private final @Nullable FloatingIpHook hook;
+    private final Worker worker = Worker.named("vip");
+    private final Worker hookWorker = Worker.named("vip-hook");
+    private final Worker arpWorker = Worker.named("vip-arp");
+    private final Problems problems = new Problems();
+    private final Problems obstacles = new Problems();
+    private final AtomicBoolean closed = new AtomicBoolean();
+    private final CompletableFuture<Boolean> handedOver = new CompletableFuture<>();
+
+    // Only for the worker.
+    private final VipElection election;
+    private Optional<PeerView> view = Optional.empty();
+    private boolean newcomer;
+    private long startedNanos;
+    private long ticks;
+    private long ticksSinceTakeover = Integer.MAX_VALUE;
+    /** Whether the process before this one still serves at the address. */
+    private boolean inheriting;
+
+    private volatile boolean holds;
+    private volatile boolean leaving;
+    private volatile long failedNanos;
+    private volatile boolean backingOff;
+
+    /**
+     * @param ready whether this load balancer can serve at the address
+     * @param added runs when the interface has got the address, before the network is told
+     * @param traffic of the clients, which decides between two holders
+     * @param state directory in which a process leaves the address to the one that replaces it
+     */
+    public VirtualIp(
+            VirtualIpConfig config,
+            Peers peers,
+            Roster roster,
+            BooleanSupplier ready,
+            Runnable added,
+            TrafficCounters traffic,
+            Path state) {
+        this.name = config.addresses().get(0).ip().getHostAddress();
+        this.device = config.device().orElse("");
+        this.peers = peers;
+        this.topic = peers.topic("virtual-ip", VipAdvertisement.CODEC);
+        this.ready = ready;
+        this.added = added;
+        this.handoverFile = new HandoverFile(state.resolve("virtual-ip"));
+        this.kernel = config.device()
+                .map(any -> new KernelAddresses(config.addresses(), device))
+                .orElse(null);
+        this.hook = config.hook()
+                .map(program -> new FloatingIpHook(program, config.addresses(), hookWorker, this::hookEnded))
+                .orElse(null);
+        // The network of a cloud answers for every address.
+        this.probe =
+                kernel == null || hook != null ? null : new AddressProbe(config.addresses(), device, arpWorker, worker);
+        this.election = new VipElection(
+                name,
+                config.priority(),
+                probe != null,
+                () -> traffic.listeners().stream()
+                        .mapToLong(ListenerCounters::bytesIn)
+                        .sum(),
+                () -> !roster.unreachable().isEmpty());
+    }
+
+    @Override
+    public void open(FeatureContext context) {
+        // A failed takeover stays listed while another load balancer has the address, long enough for an alert.
+        context.addProblems(() -> problems.recent(Instant.now()));
+        context.addProblems(obstacles);
+        context.metrics().gauge(VIRTUAL_IP_HELD, () -> holds ? 1 : 0);
+        peers.watch(worker, next -> {
+            view = Optional.of(next);
+            newcomer |= !next.joined().isEmpty();
+        });
+        topic.subscribe(worker, (from, advertisement) -> election.receive(from, advertisement, System.nanoTime()));
+    }
+
+    /** @throws StartException if this host could not take the address */
+    @Override
+    public void start() throws StartException {
+        try {
+            if (kernel != null) {
+                kernel.check();
+            }
+            if (hook != null) {
+                hook.check();
+            }
+        } catch (IOException e) {
+            // Not CONFIGURATION, after which systemd gives up: the interface may only be late.
+            throw new StartException(StartException.Kind.FAILED, "virtual-ip: " + e.getMessage());
+        }
+        worker.execute(() -> {
+            startedNanos = System.nanoTime();
+            election.start(startedNanos);
+            inherit();
+        });
+        worker.every(Duration.ZERO, Duration.ofNanos(VipElection.TICK_NANOS), () -> tick(System.nanoTime()));
+    }
+
+    private void inherit() {
+        try {
+            handoverFile.take().filter(last -> last.address().equals(name)).ifPresent(last -> {
+                election.inherit(last.use(), System.nanoTime());
+                inheriting = true;
+                holds = true;
+                log.info("keeps the virtual IP {} of the process before", name);
+            });
+        } catch (IOException e) {
+            log.warn("{} cannot be read, so the virtual IP may move: {}", handoverFile.path(), IoErrorText.text(e));
+        }
+    }
+
+    private void tick(long now) {
+        boolean link = kernel == null || kernel.hasLink();
+        if (newcomer || !link || (view.isEmpty() && now - startedNanos < SEARCH_NANOS)) {
+            election.listen(now);
+        }
+        boolean retry = backingOff && now - failedNanos > RETRY_NANOS;
+        if (retry) {
+            backingOff = false;
+        }
+        VipElection.Step step =
+                election.tick(view.map(known -> known.self().id()).orElse(""), link && isFit(now), leaving, now);
+        try {
+            act(step, retry);
+        } catch (IOException e) {
+            failed(e);
+        }
+        if (probe != null) {
+            probe.follow(election);
+        }
+        report(link);
+        send(advertisement(false), ticks++ % TICKS_PER_BROADCAST == 0 || newcomer);
+        newcomer = false;
+        if (leaving && (!holds || !election.hasSuccessor())) {
+            handedOver.complete(true);
+        }
+    }
+
+    private void report(boolean link) {
+        List<String> found = List.of();
+        if (!link) {
+            found = List.of(name + " cannot be used here, because " + device + " is down or has no carrier");
+        } else if (probe != null && probe.keepsBeingAnswered()) {
+            found = List.of(name + " is left to a host that answers for it on " + device + " but is not heard in the"
+                    + " cluster; check the connection to the other load balancers, and that no other host uses it");
+        }
+        obstacles.set("virtual IP", found).begun().forEach(problem -> log.warn("the virtual IP {}", problem.message()));
+    }
+
+    private boolean isFit(long now) {
+        boolean serves = ready.getAsBoolean();
+        inheriting &= !serves && now - startedNanos < VipElection.REPLACEMENT_NANOS;
+        return (serves || inheriting) && !leaving && !backingOff;
+    }
+
+    private void act(VipElection.Step step, boolean retry) throws IOException {
+        if (step == VipElection.Step.RELEASE) {
+            releaseAddress();
+        } else if (step == VipElection.Step.TAKE || (holds && retry)) {
+            take();
+        } else if (step == VipElection.Step.RESUME) {
+            take();
+            ticksSinceTakeover = Integer.MAX_VALUE;
+        } else if (step == VipElection.Step.ANNOUNCE) {
+            ticksSinceTakeover = 0;
+            callHook();
+        }
+        if (holds && kernel != null) {
+            if (ANNOUNCEMENTS.contains(ticksSinceTakeover++)) {
+                announce(kernel);
+            } else if (ticks % TICKS_PER_RENEWAL == 0) {
+                kernel.renew();
+            }
+        }
+    }
+
+    private void take() throws IOException {
+        if (!holds) {
+            log.info("takes the virtual IP {}", name);
+        }
+        holds = true;
+        ticksSinceTakeover = 0;
+        if (kernel != null) {
+            kernel.add();
+            added.run();
+        }
+        if (hook == null) {
+            problems.set(List.of());
+        }
+        callHook();
+    }
+
+    private void announce(KernelAddresses addresses) throws IOException {
+        addresses.advertise();
+        arpWorker.execute(() -> {
+            try {
+                if (holds) {
+                    addresses.sendArp();
+                }
+            } catch (IOException e) {
+                // It fails too if the address or the link has just gone.
+                if (holds && addresses.hasLink()) {
+                    failed(e);
+                }
+            }
+        });
+    }
+
+    private void releaseAddress() {
+        holds = false;
+        if (kernel != null) {
+            kernel.remove();
+        }
+        log.info("released the virtual IP {}", name);
+        callHook();
+    }
+
+    private void callHook() {
+        if (hook != null) {
+            hook.call(holds);
+        }
+    }
+
+    private void hookEnded(Optional<IOException> failure) {
+        if (failure.isPresent()) {
+            failed(failure.get());
+        } else if (!backingOff) {
+            problems.set(List.of());
+        }
+    }
+
+    private VipAdvertisement advertisement(boolean replaced) {
+        return election.advertisement(replaced, hook != null && hook.isTaking());
+    }
+
+    private synchronized void failed(IOException fault) {
+        if (!backingOff) {
+            failedNanos = System.nanoTime();
+            backingOff = true;
+        }
+        if (problems.recent(Instant.now()).isEmpty()) {
+            String message =
+                    name + " cannot be taken, so it is left to another load balancer: " + IoErrorText.text(fault);
+            log.warn("the virtual IP {}", message);
+            problems.report(new Problem("virtual IP", message));
+        }
+    }
+
+    private void send(VipAdvertisement advertisement, boolean everybody) {
+        topic.send(
+                peers.otherIds().stream()
+                        .filter(id -> everybody || election.knows(id))
+                        .toList(),
+                advertisement);
+    }
+
+    /** Lets another load balancer take the address, and waits up to 3 s for that. If none can, this one keeps it until {@link #close}. */
+    @Override
+    public void leave() {
+        leaving = true;
+        try {
+            handedOver.get(HANDOVER_SECONDS, TimeUnit.SECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            log.warn("no other load balancer has taken the virtual IP {} yet", name);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Ends, and leaves the address to the process that replaces this one. The others wait for that process. Blocks briefly. */
+    @Override
+    public void release() {
+        end(() -> {
+            if (holds) {
+                VipAdvertisement last = advertisement(true);
+                send(last, false);
+                try {
+                    handoverFile.write(last);
+                    if (kernel != null) {
+                        kernel.addFor(TimeUnit.NANOSECONDS.toSeconds(VipElection.REPLACEMENT_NANOS));
+                    }
+                } catch (IOException e) {
+                    log.warn("the virtual IP {} may move: {}", name, IoErrorText.text(e));
+                }
+            }
+        });
+    }
+
+    /** Removes the address, except after {@link #release}. Blocks briefly. Idempotent. */
+    @Override
+    public void close() {
+        end(() -> {
+            if (holds) {
+                releaseAddress();
+            }
+        });
+    }
+
+    private void end(Runnable last) {
+        if (!closed.getAndSet(true)) {
+            finish(worker, last);
+            arpWorker.execute(arpWorker::close);
+            finish(hookWorker, () -> {});
+        }
+    }
+
+    /** Closes a worker after a last task. Never interrupts it, because that would kill a program that is moving the address. */
+    private void finish(Worker ending, Runnable last) {
+        CountDownLatch done = new CountDownLatch(1);
+        ending.execute(() -> {
+            ending.close();
+            last.run();
+            done.countDown();
+        });
+        try {
+            if (!done.await(HANDOVER_SECONDS, TimeUnit.SECONDS)) {
+                log.warn("a program for the virtual IP {} has not ended yet", name);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

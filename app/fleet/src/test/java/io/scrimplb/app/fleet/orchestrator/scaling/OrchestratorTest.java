@@ -1,0 +1,103 @@
+package io.scrimplb.app.fleet.orchestrator.scaling;
+
+import io.scrimplb.app.core.config.ConfigSchema;
+import io.scrimplb.app.fleet.FleetModule;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.config.ConfigLoader;
+import io.scrimplb.app.core.config.LoadRequest;
+import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.core.config.ScrimpConfig;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Rosters;
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
+import io.scrimplb.app.routing.condition.MemberConditions;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Membership;
+import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.ProxyEngine;
+import io.scrimplb.proxy.ProxyOptions;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** One orchestrator with its threads and its file. */
+class OrchestratorTest {
+    /** The workers that the health checks are told, at each heartbeat. */
+    private final BlockingQueue<Set<String>> divisions = new LinkedBlockingQueue<>();
+
+    private volatile Member self = Simulation.member("lb1");
+    private volatile boolean joined = true;
+
+    @TempDir
+    Path directory;
+
+    private void awaitBeat(Predicate<Set<String>> wanted) throws InterruptedException {
+        divisions.clear();
+        Set<String> workers;
+        do {
+            workers = divisions.take();
+        } while (!wanted.test(workers));
+    }
+
+    @Test
+    void aMasterGivesSharesToTheHealthChecksAndWithdrawsWhenItIsOutOfTheCluster() throws Exception {
+        Path file = Files.writeString(
+                directory.resolve("lb.json"),
+                "{\"load-balancer-config\": {\"state-dir\": \"" + directory.resolve("state")
+                        + "\", \"orchestrator\": {\"max\": 1, \"dry-run\": true}}}");
+        ScrimpConfig config = new ConfigLoader(new ConfigSchema(new FleetModule().sections()), Map.of(), List.of())
+                .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE))
+                .config();
+        Membership cluster = (Membership) Proxy.newProxyInstance(
+                Membership.class.getClassLoader(),
+                new Class<?>[] {Membership.class},
+                (proxy, method, args) ->
+                        method.getName().equals("joined") ? joined : new ClusterView(self, List.of(self), Set.of()));
+        try (ProxyEngine proxy = ProxyEngine.create(ProxyOptions.defaults().withEventLoops(1))) {
+            OrchestratorContext context = new OrchestratorContext(
+                    new Peers(),
+                    Rosters.of(new Peers()),
+                    () -> cluster,
+                    () -> Optional.<AdminStatus>empty().orElseThrow(),
+                    new MemberConditions(proxy.members(), (id, progress) -> {}),
+                    (id, time) -> {},
+                    (orchestrators, workers) -> divisions.add(workers),
+                    event -> {},
+                    (machine, role, claims, ttl) -> Optional.empty());
+            OrchestratorAgent agent = new OrchestratorAgent(context, proxy.traffic(), true, () -> false, () -> {});
+            Orchestrator orchestrator = new Orchestrator(config, "lb1", context, agent);
+            try (orchestrator) {
+                orchestrator.start();
+                awaitBeat(workers ->
+                        workers.equals(Set.of("lb1")) && orchestrator.figures().master());
+
+                joined = false;
+                awaitBeat(Set::isEmpty);
+                assertThat(orchestrator.forgetAbsent()).as("it is the master").isFalse();
+                assertThat(orchestrator.status()).doesNotContain("master");
+
+                joined = true;
+                awaitBeat(workers -> orchestrator.figures().master());
+                self = Simulation.member("moved");
+                awaitBeat(Set::isEmpty);
+                assertThat(orchestrator.figures().master()).isFalse();
+
+                self = Simulation.member("lb1");
+                awaitBeat(workers -> orchestrator.figures().master());
+            }
+            assertThat(orchestrator.status()).as("after the end").doesNotContain("master");
+        }
+    }
+}

@@ -1,0 +1,220 @@
+package io.scrimplb.app.fleet.tree;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.routing.registry.TestCluster;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Branch;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.PortRange;
+import io.scrimplb.membership.wire.DecodedMessage;
+import io.scrimplb.membership.wire.WireCodec;
+import io.scrimplb.membership.wire.WireMessage;
+import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.ChildSpec;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.RateLimitSpec;
+import io.scrimplb.proxy.spec.RouteSpec;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** What a child announces, and what its parent makes of it. */
+class BranchAnnouncementTest {
+
+    private static final Application SHOP = SimulatedLevel.application("shop", null, null);
+
+    private final SimulatedLevel top = new SimulatedLevel("top");
+    private final SimulatedLevel middle = new SimulatedLevel("middle");
+    private final SimulatedLevel leaf = new SimulatedLevel("leaf");
+
+    @Test
+    void weightsAndEndpointsAreSumsThroughAllLevels() {
+        IntStream.range(0, 30).forEach(i -> leaf.cluster.backend("host" + i, SHOP));
+        IntStream.range(0, 10).forEach(i -> middle.cluster.backend("host" + i, SHOP));
+        top.cluster.backend("direct", SHOP);
+        leaf.tell(middle);
+        middle.tell(top);
+
+        assertThat(top.upstream("shop").endpoints())
+                .extracting(EndpointSpec::weight)
+                .containsExactly(25, 1000);
+        assertThat(top.upstream("shop").endpoints().get(1).child()).contains(new ChildSpec(40, 2, true));
+        assertThat(top.cluster.problems()).isEmpty();
+    }
+
+    @Test
+    void onlyFitEndpointsCountAndAnApplicationIsReadyWhileThereIsOne() {
+        leaf.cluster.backend("a", SHOP).backend("b", SHOP);
+
+        mark(0, BranchAnnouncement.Fitness.STOPPED);
+        assertThat(top.upstream("shop").endpoints().get(0).child()).contains(new ChildSpec(1, 1, true));
+        mark(1, BranchAnnouncement.Fitness.DOUBTED);
+        assertThat(top.upstream("shop").endpoints().get(0))
+                .as("a doubt must not open a gate")
+                .matches(one -> one.suspected() && one.child().orElseThrow().ready());
+        mark(1, BranchAnnouncement.Fitness.STOPPED);
+        assertThat(top.upstream("shop").endpoints().get(0).child()).contains(new ChildSpec(2, 1, false));
+        mark(0, BranchAnnouncement.Fitness.OUT_OF_SERVICE);
+        mark(1, BranchAnnouncement.Fitness.OUT_OF_SERVICE);
+        assertThat(top.upstream("shop").endpoints()).isEmpty();
+    }
+
+    private void mark(int index, BranchAnnouncement.Fitness fitness) {
+        EndpointSpec endpoint = leaf.upstream("shop").endpoints().get(index);
+        leaf.unfit.put(
+                new BranchAnnouncement.EndpointName("shop", endpoint.member(), Endpoint.label(endpoint.address())),
+                fitness);
+        leaf.tell(top);
+    }
+
+    @Test
+    void aVersionWaitsAtTheTopAlthoughItIsAloneAtItsChild() {
+        middle.cluster.backend("old", SimulatedLevel.application("shop", "1.0.0", null));
+        middle.tell(top);
+        top.cluster.registry.spec();
+        leaf.cluster.backend("new", SimulatedLevel.application("shop", "2.0.0", null));
+        leaf.tell(top);
+
+        assertThat(top.upstream("shop").split().waits("2.0.0")).isTrue();
+        assertThat(top.upstream("shop").split().waits("1.0.0")).isFalse();
+    }
+
+    @Test
+    void filtersStayAtTheChildAndDoNotUnprotectTheParentsOwnEndpoints() {
+        Application guarded = SimulatedLevel.application(
+                "shop", null, "{\"filters\":[{\"allow\":[\"10.0.0.0/8\"]}],\"rate-limit\":{\"requests\":5}}");
+        leaf.cluster.backend("host", guarded);
+        leaf.tell(top);
+        assertThat(top.upstream("shop").filters())
+                .hasOnlyElementsOfType(RateLimitSpec.class)
+                .hasSize(1);
+
+        top.cluster.backend("direct", guarded);
+        assertThat(top.upstream("shop").filters()).hasAtLeastOneElementOfType(AllowSpec.class);
+        assertThat(top.cluster.problems()).isEmpty();
+    }
+
+    @Test
+    void aChildSaysThatItCannotAskTheClientsOfItsParentsForCertificates() {
+        String authority = TestCertificateAuthority.pem(
+                TestCertificateAuthority.root("staff").certificate());
+        leaf.cluster.backend(
+                "host",
+                SimulatedLevel.application(
+                        "shop",
+                        null,
+                        "{\"filters\":[{\"auth\":{\"client-ca\":\"" + authority.replace("\n", "\\n") + "\"}}]}"));
+
+        assertThat(leaf.announcement().problems())
+                .singleElement()
+                .asString()
+                .contains("shop has client-ca", "at the top");
+    }
+
+    @Test
+    void aLoopIsRefusedAndTheRestIsServed() {
+        leaf.cluster.backend("host", SHOP);
+        for (int round = 0; round < 3; round++) {
+            boolean changed = leaf.tell(middle) | middle.tell(top) | top.tell(leaf);
+            assertThat(changed).isEqualTo(round == 0);
+        }
+
+        assertThat(leaf.cluster.endpoints("shop")).containsExactly("host");
+        assertThat(top.cluster.endpoints("shop")).containsExactly("middle");
+        assertThat(leaf.cluster.problems())
+                .singleElement()
+                .asString()
+                .matches(".* would make a loop \\(leaf-.* > middle-.* > top-.* > here\\).*");
+    }
+
+    @Test
+    void aLoopDoesNotKeepAnApplicationAliveThatHasGone() {
+        leaf.cluster.backend("host", SHOP);
+        leaf.tell(top);
+        top.tell(leaf);
+        leaf.cluster.announce("host");
+        leaf.tell(top);
+        top.tell(leaf);
+
+        assertThat(top.cluster.endpoints("shop")).isEmpty();
+        assertThat(leaf.cluster.endpoints("shop")).isEmpty();
+    }
+
+    @Test
+    void aMemberWithATokenGetsNoRequestsForOtherHostsByChoosingTheirName() {
+        Claims token = new Claims(List.of("evil.test"), List.of(PortRange.of(TestCluster.DEFAULT_PORT)));
+        leaf.cluster.limited("tenant", token, TestCluster.http("shop", "evil.test", "shop.example.com"));
+
+        assertThat(leaf.announcement().applications())
+                .singleElement()
+                .satisfies(one -> assertThat(one.domains()).containsExactly("evil.test"));
+        assertThat(leaf.spec().routes()).extracting(RouteSpec::host).containsOnly("evil.test");
+    }
+
+    @Test
+    void routesThatAreNotServedAreNotAnnounced() {
+        leaf.cluster.backend(
+                "a",
+                TestCluster.application("shop", ApplicationProtocol.HTTP, null, List.of("/a"), "a.test", "c.test"));
+        leaf.cluster.backend(
+                "b", TestCluster.application("shop", ApplicationProtocol.HTTP, null, List.of("/b"), "b.test"));
+        leaf.tell(top);
+
+        assertThat(top.cluster.routes()).containsExactly("8080 a.test /a shop", "8080 c.test /a shop");
+        assertThat(leaf.announcement().problems()).singleElement().asString().contains("different paths");
+    }
+
+    @Test
+    void bothSidesLimitTheVersions() {
+        IntStream.range(0, 12)
+                .forEach(i -> leaf.cluster.backend("host" + i, SimulatedLevel.application("shop", "1.0." + i, null)));
+        assertThat(leaf.announcement().applications()).hasSize(Branch.MAX_VERSIONS);
+        assertThat(leaf.announcement().problems()).singleElement().asString().contains("more than 8 versions");
+
+        top.cluster.backend(
+                "liar",
+                IntStream.range(0, 12)
+                        .mapToObj(i -> claimed(i, new Branch(List.of("x"), 1, 1, Branch.State.FIT)))
+                        .toArray(Application[]::new));
+        assertThat(top.cluster.endpoints("shop")).hasSize(Branch.MAX_VERSIONS);
+        assertThat(top.cluster.problems()).singleElement().asString().contains("more than 8 versions");
+    }
+
+    @Test
+    void aBranchOutOfRangeIsRefusedOnTheWire() {
+        WireCodec codec = new WireCodec();
+        for (Branch bad : List.of(
+                new Branch(List.of(), 1, 1, Branch.State.FIT),
+                new Branch(Collections.nCopies(Branch.MAX_LEVELS + 1, "x"), 1, 1, Branch.State.FIT),
+                new Branch(List.of("two\nlines"), 1, 1, Branch.State.FIT),
+                new Branch(List.of("x"), 0, 1, Branch.State.FIT),
+                new Branch(List.of("x"), Branch.MAX_ENDPOINTS + 1, 1, Branch.State.FIT),
+                new Branch(List.of("x"), 1, Integer.MAX_VALUE, Branch.State.FIT))) {
+            byte[] bytes = codec.encode(new WireMessage.Announce(new Announcement(1, null, List.of(claimed(0, bad)))));
+            assertThat(((DecodedMessage.Understood) codec.decode(bytes, 0, bytes.length)).problems())
+                    .as("%s", bad)
+                    .hasSize(1);
+        }
+    }
+
+    private static Application claimed(int patch, Branch branch) {
+        return new Application(
+                "shop",
+                List.of("shop.test"),
+                List.of("/"),
+                null,
+                3000 + patch,
+                ApplicationProtocol.HTTP,
+                "1.0." + patch,
+                1,
+                ApplicationOptions.NONE,
+                branch);
+    }
+}

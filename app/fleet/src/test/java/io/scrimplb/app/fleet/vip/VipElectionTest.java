@@ -1,0 +1,332 @@
+package io.scrimplb.app.fleet.vip;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.SimulatedNetwork;
+import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Role;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Load balancers on a simulated network, with a clock that moves by ticks. */
+class VipElectionTest {
+    private final List<Balancer> all = new ArrayList<>();
+    private final SimulatedNetwork network = new SimulatedNetwork();
+    private long now;
+    private boolean probes;
+    /** Whether clients send something, to the one that is announced. */
+    private boolean busy;
+    /** Every change of a holder. */
+    private final List<String> steps = new ArrayList<>();
+    /** The one that the network has heard of last. */
+    private String announced = "";
+
+    private final class Balancer {
+        final Member member;
+        final VipElection election;
+        final Topic<VipAdvertisement> topic;
+        boolean fit = true;
+        boolean runs = true;
+        boolean taking;
+        /** In the cluster. */
+        int side;
+        /** Whether it reaches the clients' network, where the others can probe for the address. */
+        boolean plugged = true;
+
+        long bytes;
+
+        Balancer(String id, int priority) {
+            member = new Member(id, id, Role.LOAD_BALANCER, InetSocketAddress.createUnresolved(id.substring(0, 1), 1));
+            election = new VipElection("192.0.2.1", priority, probes, () -> bytes, () -> all.size() > 1);
+            election.start(now);
+            topic = network.join(member, new Peers()).topic("virtual-ip", VipAdvertisement.CODEC);
+            topic.subscribe(Runnable::run, (from, advertisement) -> election.receive(from, advertisement, now));
+            all.add(this);
+        }
+
+        boolean holds() {
+            return runs && election.advertisement(false, false).holds();
+        }
+
+        void send(boolean replaced) {
+            network.lose(message -> all.stream()
+                    .noneMatch(other -> other.member.id().equals(message.to()) && other.runs && other.side == side));
+            topic.broadcast(election.advertisement(replaced, taking));
+        }
+    }
+
+    /** Returns the running holders after that time. */
+    private List<String> after(double seconds) {
+        for (int i = 0; i < seconds * 4; i++) {
+            now += VipElection.TICK_NANOS;
+            for (Balancer each : all) {
+                if (each.runs) {
+                    VipElection.Step step = each.election.tick(each.member.id(), each.fit, false, now);
+                    if (each.plugged && (step == VipElection.Step.TAKE || step == VipElection.Step.ANNOUNCE)) {
+                        announced = each.member.id();
+                    }
+                    if (step != VipElection.Step.NONE && step != VipElection.Step.ANNOUNCE) {
+                        steps.add(each.member.id() + " " + step);
+                    }
+                    if (each.election.wantsProbe()) {
+                        each.election.probed(each.plugged && all.stream().anyMatch(it -> it.plugged && it.holds()));
+                    }
+                    each.bytes += busy && each.plugged && announced.equals(each.member.id()) ? 100 : 0;
+                    each.send(false);
+                }
+            }
+        }
+        return all.stream()
+                .filter(Balancer::holds)
+                .map(each -> each.member.id())
+                .toList();
+    }
+
+    @Test
+    void theHighestPriorityTakesAFreeAddressButNeverOneThatIsHeld() {
+        new Balancer("a", 100);
+        new Balancer("b", 150);
+        assertThat(after(1.25)).isEmpty();
+        assertThat(after(0.25)).containsExactly("b");
+
+        new Balancer("c", 200);
+        assertThat(after(60)).containsExactly("b");
+    }
+
+    @Test
+    void aSilentHolderIsReplacedWithinTwoSecondsAndDoesNotRenewWhenItWakes() {
+        Balancer holder = new Balancer("a", 200);
+        new Balancer("b", 100);
+        after(5);
+
+        holder.runs = false;
+        assertThat(after(1.5)).isEmpty();
+        assertThat(after(0.25)).containsExactly("b");
+
+        holder.runs = true;
+        for (int i = 0; i < 20; i++) {
+            assertThat(after(0.25)).containsExactly("b");
+        }
+    }
+
+    @Test
+    void oneThatStoodStillDoesNotTakeItsOwnPauseForTheHoldersDeath() {
+        new Balancer("b", 200);
+        Balancer standby = new Balancer("a", 100);
+        after(5);
+        standby.runs = false;
+        after(10);
+
+        assertThat(standby.election.tick("a", true, false, now)).isEqualTo(VipElection.Step.NONE);
+    }
+
+    @Test
+    void anUnfitHolderKeepsTheAddressUntilAnotherOneHasIt() {
+        Balancer holder = new Balancer("a", 200);
+        Balancer standby = new Balancer("b", 100);
+        after(5);
+        holder.fit = false;
+        standby.fit = false;
+        assertThat(after(10)).containsExactly("a");
+
+        standby.fit = true;
+        assertThat(after(0.25)).containsExactly("a", "b");
+        assertThat(after(0.25)).containsExactly("b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theHolderTakesTheAddressAgainWhenTheSlowHookOfTheOneBeforeHasEnded(boolean killed) {
+        Balancer before = new Balancer("a", 200);
+        before.taking = true;
+        new Balancer("b", 100);
+        after(5);
+        before.fit = false;
+        before.runs = !killed;
+        assertThat(after(20)).containsExactly("b");
+
+        announced = "a";
+        before.taking = false;
+        after(killed ? 12 : 0.25);
+        assertThat(announced).isEqualTo("b");
+    }
+
+    /** The first one holds the address. */
+    private List<Balancer> pair(boolean withProbes) {
+        probes = withProbes;
+        Balancer holder = new Balancer("a", 100);
+        after(5);
+        Balancer standby = new Balancer("b", 200);
+        assertThat(after(5)).containsExactly("a");
+        steps.clear();
+        return List.of(holder, standby);
+    }
+
+    @Test
+    void aStandbyThatIsCutOffFromTheClusterTakesTheAddressOnlyWhenTheHolderDies() {
+        List<Balancer> pair = pair(true);
+        pair.get(1).side = 1;
+        after(100);
+        assertThat(steps).isEmpty();
+
+        pair.get(0).runs = false;
+        assertThat(after(1)).containsExactly("b");
+    }
+
+    @Test
+    void aHolderThatIsCutOffAndCannotServeLeavesTheAddressToTheStandby() {
+        List<Balancer> pair = pair(true);
+        pair.get(0).side = 1;
+        after(4);
+        pair.get(0).fit = false;
+        assertThat(after(2.5)).containsExactly("b");
+        after(100);
+        assertThat(steps).containsExactly("a RELEASE", "b TAKE");
+    }
+
+    @Test
+    void anUnfitStandbyTakesTheAddressOfADeadHolderUntilAFitOneComes() {
+        List<Balancer> pair = pair(true);
+
+        pair.get(0).runs = false;
+        pair.get(1).fit = false;
+
+        assertThat(after(6)).containsExactly("b");
+        assertThat(announced).isEqualTo("b");
+        new Balancer("c", 1);
+        assertThat(after(3)).containsExactly("c");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anUnfitStandbyLeavesTheAddressToAHolderThatMayBeWell(boolean withProbes) {
+        List<Balancer> pair = pair(withProbes);
+
+        pair.get(1).side = 1;
+        pair.get(1).fit = false;
+
+        after(100);
+        assertThat(steps).isEmpty();
+    }
+
+    @Test
+    void anOnlyLoadBalancerKeepsTheAddressWhileItIsUnfit() {
+        probes = true;
+        Balancer only = new Balancer("a", 100);
+        assertThat(after(5)).containsExactly("a");
+
+        only.fit = false;
+        after(60);
+
+        assertThat(steps).doesNotContain("a RELEASE");
+    }
+
+    @Test
+    void anUnfitHolderTakesBackWhatNobodyWantsAndOffersItAgain() {
+        List<Balancer> pair = pair(true);
+        pair.get(0).side = 1;
+        pair.forEach(each -> each.fit = false);
+        assertThat(after(10)).containsExactly("a");
+        assertThat(steps).containsExactly("a RELEASE", "a RESUME");
+
+        pair.get(1).fit = true;
+        assertThat(after(20)).containsExactly("b");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0,true,b", "1,true,a", "0,false,a", "1,false,a"})
+    void oneThatReturnsLeavesTheAddressWhereTheConnectionsAre(int away, boolean clients, String keeper) {
+        List<Balancer> pair = pair(true);
+        busy = true;
+        after(60);
+        busy = clients;
+        pair.get(away).side = 1;
+        pair.get(away).plugged = false;
+        assertThat(after(8)).containsExactly("a", "b");
+
+        pair.get(away).plugged = true;
+        after(3);
+        pair.get(away).side = 0;
+        assertThat(after(0.75)).containsExactly(keeper);
+        assertThat(announced).isEqualTo(keeper);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void withoutProbesTheOneThatCanServeGetsTheClientsBack(int away) {
+        List<Balancer> pair = pair(false);
+        busy = true;
+        pair.get(away).side = 1;
+        after(4);
+        pair.get(away).fit = false;
+        for (int second = 0; second < 20; second++) {
+            after(3);
+            assertThat(announced).isEqualTo(pair.get(1 - away).member.id());
+        }
+    }
+
+    @Test
+    void theOthersWaitForTheProcessThatReplacesTheHolderButNotForEver() {
+        Balancer old = new Balancer("a", 100);
+        after(5);
+        new Balancer("b", 200);
+        after(5);
+        old.send(true);
+        old.runs = false;
+        assertThat(after(10)).isEmpty();
+
+        Balancer next = new Balancer("a2", 100);
+        next.election.inherit(old.election.advertisement(true, false).use(), now);
+        assertThat(after(30)).containsExactly("a2");
+
+        next.send(true);
+        next.runs = false;
+        assertThat(after(21)).containsExactly("b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void afterAnyTroubleExactlyOneHoldsItAndTheNetworkKnowsWhich(boolean withProbes) {
+        probes = withProbes;
+        long seed = Long.getLong("scrimp.test.seed", 22);
+        Random random = new Random(seed);
+        List.of("a", "b", "c").forEach(id -> new Balancer(id, 100 + random.nextInt(2)));
+        for (int round = 0; round < 200; round++) {
+            for (int event = 0; event < 4; event++) {
+                Balancer victim = all.get(random.nextInt(all.size()));
+                victim.side = random.nextInt(3);
+                victim.plugged = victim.side < 2;
+                busy = random.nextBoolean();
+                victim.fit = random.nextInt(4) > 0;
+                victim.runs = random.nextInt(4) > 0;
+                after(random.nextInt(12) / 4.0);
+            }
+            for (Balancer each : all) {
+                each.side = 0;
+                each.plugged = true;
+                each.fit = true;
+                each.runs = true;
+            }
+            assertThat(after(3)).as("seed %d, round %d", seed, round).containsExactly(announced);
+        }
+    }
+
+    @Test
+    void advertisementsForOtherAddressesAreIgnored() {
+        Balancer receiver = new Balancer("a", 100);
+
+        new Balancer("b", 100)
+                .topic.broadcast(
+                        new VipAdvertisement("192.0.2.2", 1, true, true, VipAdvertisement.Use.NONE, false, false));
+
+        assertThat(receiver.election.knows("b")).isFalse();
+    }
+}

@@ -1,0 +1,50 @@
+package io.scrimplb.app.main;
+
+import io.scrimplb.app.access.AccessModule;
+import io.scrimplb.app.acme.AcmeModule;
+import io.scrimplb.app.agent.AgentModule;
+import io.scrimplb.app.fleet.FleetModule;
+import io.scrimplb.app.monitoring.MonitoringModule;
+import io.scrimplb.app.routing.balancer.FeatureModule;
+
+import io.scrimplb.app.core.config.ConfigSchema;
+import io.scrimplb.app.core.config.ConfigSection;
+import io.scrimplb.app.files.FilesModule;
+import io.scrimplb.app.routing.local.server.DirectoryServers;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The feature modules of the program. To add or remove one, change this list and the POMs. */
+public final class ScrimpModules {
+    /** In the order in which they are added to a load balancer, and in which their keys are listed. */
+    public static final List<FeatureModule> ALL = List.of(
+            new AgentModule(),
+            new AcmeModule(),
+            new AccessModule(),
+            new FilesModule(),
+            new MonitoringModule(),
+            new FleetModule());
+
+    private ScrimpModules() {}
+
+    /** All keys of the configuration file. */
+    public static ConfigSchema schema() {
+        List<ConfigSection> sections = new ArrayList<>();
+        for (FeatureModule module : ALL) {
+            sections.addAll(module.sections());
+        }
+        return new ConfigSchema(sections);
+    }
+
+    /** The module that serves directories. Without one, only Unix sockets can be served. */
+    public static DirectoryServers.Provider directoryServers() {
+        for (FeatureModule module : ALL) {
+            if (module instanceof DirectoryServers.Provider provider) {
+                return provider;
+            }
+        }
+        return state -> (application, directory, held) -> {
+            throw new IllegalStateException("this build cannot serve the directory of application " + application);
+        };
+    }
+}

@@ -1,0 +1,152 @@
+package io.scrimplb.app.main.backend;
+
+import io.scrimplb.app.core.cluster.RefusalReports;
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.registry.MemberStatus.Condition;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.telemetry.EndpointFact;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The status that a backend's admin address shows. Thread-safe. */
+final class BackendStatus implements MembershipEvents {
+
+    private final Supplier<Announcement> announcement;
+    private final boolean secured;
+    private final Claims own;
+    private final Instant start = Instant.now();
+    private final Problems fromCluster = new Problems();
+    /** Why no load balancer is found; cleared when one is. */
+    private final Problems searching = new Problems();
+
+    private final RefusalReports refusals = new RefusalReports();
+
+    /**
+     * @param secured whether the cluster has a secret
+     * @param own what this backend's certificate allows
+     */
+    BackendStatus(Supplier<Announcement> announcement, boolean secured, Claims own) {
+        this.announcement = announcement;
+        this.secured = secured;
+        this.own = own;
+    }
+
+    @Override
+    public void problemFound(String message) {
+        fromCluster.report(new Problem("cluster", message));
+    }
+
+    /** Adds a reason why no load balancer is found. */
+    @Override
+    public void notFound(String message) {
+        searching.report(new Problem("cluster", message));
+    }
+
+    @Override
+    public void viewChanged(ClusterView view) {
+        refusals.viewChanged(view);
+        if (view.members().stream().anyMatch(member -> member.role() == Role.LOAD_BALANCER)) {
+            searching.set(List.of());
+        }
+    }
+
+    @Override
+    public void reported(Member loadBalancer, List<String> problems) {
+        refusals.reported(loadBalancer, problems);
+    }
+
+    AdminStatus adminStatus(ClusterView view, List<Problem> others) {
+        return new AdminStatus(
+                Version.current(),
+                "backend",
+                Duration.between(start, Instant.now()),
+                secured,
+                0,
+                members(view),
+                announcement.get().applications().stream()
+                        .map(application -> application(application, view.self().name()))
+                        .toList(),
+                List.of(),
+                List.of(),
+                problems(others).stream()
+                        .map(one -> one.on(view.self().name()))
+                        .sorted(Problem.ORDER)
+                        .toList());
+    }
+
+    private List<Problem> problems(List<Problem> others) {
+        List<Problem> problems = new ArrayList<>(refusals.problems());
+        problems.addAll(others);
+        problems.addAll(searching.get());
+        problems.addAll(fromCluster.get());
+
+        return problems;
+    }
+
+    private List<MemberStatus> members(ClusterView view) {
+        List<MemberStatus> members = new ArrayList<>();
+        for (Member member : view.members()) {
+            boolean self = member.id().equals(view.self().id());
+            Condition condition = view.suspected().contains(member.id()) ? Condition.SUSPECTED : Condition.PRESENT;
+            members.add(new MemberStatus(
+                    member.id(),
+                    member.name(),
+                    member.name(),
+                    member.role(),
+                    AddressText.of(member.address()),
+                    condition,
+                    self,
+                    claims(member, self)));
+        }
+        return members;
+    }
+
+    /** What a member's certificate allows; unknown for other backends. */
+    private @Nullable Claims claims(Member member, boolean self) {
+        if (self) {
+            return own;
+        }
+        return member.role() == Role.LOAD_BALANCER ? Claims.UNLIMITED : null;
+    }
+
+    /** Only a stopped one has an endpoint, which says so. */
+    private ApplicationStatus application(Application application, String self) {
+        List<String> routes = new ArrayList<>();
+        String port = application.listenPort() == null ? "" : ":" + application.listenPort() + " ";
+        List<String> domains = application.domains().isEmpty() ? List.of("*") : application.domains();
+        if (application.protocol().takesWholePort()) {
+            routes.add(port + application.protocol().label());
+        } else {
+            domains.forEach(domain -> application.paths().forEach(path -> routes.add(port + domain + path)));
+        }
+        List<EndpointStatus> stopped = application.isStopped()
+                ? List.of(new EndpointStatus(
+                        self,
+                        Application.STOPPED,
+                        application.weight(),
+                        application.version(),
+                        false,
+                        0,
+                        Map.of(EndpointFact.SLEEPING, start)))
+                : List.of();
+        return new ApplicationStatus(application.name(), application.protocol().label(), routes, stopped, null);
+    }
+}

@@ -1,0 +1,178 @@
+package io.scrimplb.app.main.cli;
+
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.ProcessSearch;
+
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.ContainedFile;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.core.process.state.Backup;
+import io.scrimplb.app.core.process.state.Restoration;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.membership.Role;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code scrimp backup} and {@code scrimp restore}. They work on files, so they need no running process. */
+record BackupCommands(CommandContext context) {
+    /** Besides the configuration, the package keeps the flags and variables of its services here. */
+    private static final Path PACKAGE_CONFIGURATION = Path.of("/etc/scrimplb");
+
+    CommandSpec backup() {
+        CommandSpec spec = CommandSpecs.create(
+                "backup",
+                "Saves the configuration and the state of this machine in one file.",
+                "",
+                "Example:  sudo scrimp backup scrimp.zip",
+                "",
+                "The processes may run meanwhile. The file has the secret of the cluster and",
+                "the keys of your certificates, so only you can read it. Keep it safe.");
+        ConfigFlags flags = new ConfigFlags(spec);
+        Supplier<Optional<String>> file =
+                CommandSpecs.argument(spec, "FILE", true, "Where to save it. Replaces only an earlier backup");
+        return CommandSpecs.runs(spec, () -> {
+            Path archive = Path.of(file.get().orElseThrow());
+            LoadedConfig loaded = context.locate(flags);
+            List<Path> paths = paths(loaded);
+            // A link belongs to the program that renews the certificate, and a file in its place would break that.
+            Map<Boolean, List<Path>> certificates = loaded.config().loadBalancer().tls().certificates().stream()
+                    .flatMap(one -> Stream.of(one.chain(), one.key()))
+                    .distinct()
+                    .collect(Collectors.partitioningBy(
+                            one -> Files.isRegularFile(one, LinkOption.NOFOLLOW_LINKS) && Files.isReadable(one)));
+            paths.addAll(certificates.getOrDefault(true, List.of()));
+            checkReplaceable(archive);
+            try {
+                Backup backup = Backup.take(paths, StateDirectory.usual(), archive, ContainedFile::openFile);
+                backup.write(archive);
+                backup.leftOut()
+                        .forEach(path -> context.err()
+                                .println("scrimp: warning: " + QuotedText.printable(path.toString())
+                                        + " is no ordinary file and is left out"));
+                context.out().println("Saved in " + archive + ":");
+                backup.places().forEach(place -> print(place.path(), place));
+                context.out()
+                        .println(
+                                "Not saved: the directories and data of your applications, and other files that settings name.");
+                certificates
+                        .getOrDefault(false, List.of())
+                        .forEach(path -> context.out().println("  " + QuotedText.printable(path.toString())));
+                return ExitCode.OK;
+            } catch (IOException e) {
+                throw failure("nothing is saved", e);
+            }
+        });
+    }
+
+    private static List<Path> paths(LoadedConfig loaded) {
+        List<Path> paths = new ArrayList<>();
+        for (Role role : loaded.config().role().map(List::of).orElse(List.of(Role.values()))) {
+            paths.addAll(ProcessSearch.directories(loaded, role));
+        }
+        paths.removeIf(Files::notExists);
+        if (paths.isEmpty()) {
+            throw new CommandFailure(
+                    ExitCode.FAILURE,
+                    "there is no state in "
+                            + ProcessSearch.directories(loaded, Role.LOAD_BALANCER)
+                                    .get(0)
+                            + "; run this as the user of the process or with sudo, and with the same -c FILE");
+        }
+        loaded.file().ifPresent(paths::add);
+        loaded.config().backend().applicationConfigDir().filter(Files::exists).ifPresent(paths::add);
+        if (loaded.file().filter(file -> file.startsWith(PACKAGE_CONFIGURATION)).isPresent()) {
+            paths.add(PACKAGE_CONFIGURATION);
+        }
+        return paths;
+    }
+
+    private static void checkReplaceable(Path archive) {
+        try {
+            if (Files.exists(archive) && !(Files.isRegularFile(archive) && Files.size(archive) == 0)) {
+                var unused = Backup.read(archive);
+            }
+        } catch (IOException e) {
+            throw new CommandFailure(ExitCode.FAILURE, archive + " exists and is no backup; name another file");
+        }
+    }
+
+    CommandSpec restore() {
+        CommandSpec spec = CommandSpecs.create(
+                "restore",
+                "Puts a backup in place, on the same machine or on a new one.",
+                "",
+                "Example:  sudo systemctl stop scrimplb scrimplb-backend",
+                "          sudo scrimp restore scrimp.zip",
+                "          sudo systemctl enable --now scrimplb",
+                "",
+                "The files go to the paths that they had, so restore only your own backups.",
+                "Those that are there now are kept beside them.");
+        Supplier<Optional<String>> file = CommandSpecs.argument(spec, "FILE", true, "What 'scrimp backup' has saved");
+        BooleanSupplier dryRun =
+                CommandSpecs.flag(spec, "Only checks the backup, and lists where its files would go", "--dry-run");
+        return CommandSpecs.runs(spec, () -> {
+            try {
+                Backup backup = Backup.read(Path.of(file.get().orElseThrow()));
+                Restoration restoration = new Restoration(backup, StateDirectory.usual());
+                List<Path> kept = dryRun.getAsBoolean() ? List.of() : run(restoration);
+                context.out()
+                        .println((dryRun.getAsBoolean() ? "Would restore" : "Restored") + " the backup of "
+                                + backup.made().truncatedTo(ChronoUnit.SECONDS) + ":");
+                restoration.steps().forEach(step -> print(step.target(), step.place()));
+                kept.forEach(path -> context.out().println("The files from before are in " + path));
+                if (!dryRun.getAsBoolean()) {
+                    context.out()
+                            .println(
+                                    "Start the load balancer or backend now. Whom you have revoked since then, revoke again.");
+                }
+                return ExitCode.OK;
+            } catch (IOException e) {
+                throw failure("not restored", e);
+            }
+        });
+    }
+
+    private static List<Path> run(Restoration restoration) throws IOException {
+        Optional<Path> used = restoration.inUse();
+        if (used.isPresent()) {
+            throw new CommandFailure(
+                    ExitCode.FAILURE,
+                    "a process uses " + used.get()
+                            + "; stop it first, with the package by 'systemctl stop scrimplb scrimplb-backend'");
+        }
+        return restoration.run();
+    }
+
+    private void print(Path path, Backup.Place place) {
+        context.out()
+                .println("  " + QuotedText.printable(path.toString()) + " (" + place.files()
+                        + (place.files() == 1 ? " file)" : " files)"));
+    }
+
+    private static CommandFailure failure(String consequence, IOException e) {
+        String where = e instanceof FileSystemException about ? about.getFile() + ": " : "";
+        return new CommandFailure(
+                ExitCode.FAILURE,
+                QuotedText.printable(consequence + ": " + where + IoErrorText.text(e)
+                        + (e instanceof AccessDeniedException ? "; run this with sudo" : "")));
+    }
+}

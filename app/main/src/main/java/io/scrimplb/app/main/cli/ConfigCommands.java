@@ -1,0 +1,117 @@
+package io.scrimplb.app.main.cli;
+
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+
+import io.scrimplb.app.core.config.ApplicationDirectory;
+import io.scrimplb.app.core.config.CertificateFiles;
+import io.scrimplb.app.core.config.JsonSchema;
+import io.scrimplb.app.core.config.LoadRequest;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.model.schema.EffectiveValue;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code scrimp validate} and {@code scrimp config}. */
+record ConfigCommands(CommandContext context) {
+    CommandSpec validate() {
+        CommandSpec spec = CommandSpecs.create(
+                "validate",
+                "Checks a configuration file and the files that it names.\nStarts nothing.",
+                "",
+                "Example:  scrimp validate -c scrimp.json",
+                "Exit code 0 means that it can be used, 3 that it cannot.");
+        ConfigFlags flags = new ConfigFlags(spec);
+        return CommandSpecs.runs(spec, () -> {
+            Optional<Path> found = context.loader().find(flags.file());
+            if (found.isEmpty()) {
+                throw new CommandFailure(
+                        ExitCode.CONFIGURATION, "no configuration file found; name one with scrimp validate -c FILE");
+            }
+            LoadedConfig config = load(flags.file());
+            List<String> notes = new ArrayList<>(config.warnings());
+            List<String> problems = new ArrayList<>();
+            config.skipped().forEach(problem -> problems.add(problem.toString()));
+            CertificateFiles.Check certificates = CertificateFiles.check(config, Instant.now());
+            certificates.problems().forEach(problem -> problems.add(problem.toString()));
+            notes.addAll(certificates.warnings());
+            config.config().backend().applicationDirectory().ifPresent(directory -> {
+                ApplicationDirectory.Reading reading = directory.read();
+                reading.problems().forEach(problem -> problems.add(problem.toString()));
+                notes.addAll(reading.warnings());
+            });
+            if (!problems.isEmpty()) {
+                problems.forEach(context.err()::println);
+                return ExitCode.CONFIGURATION;
+            }
+            context.out().println(found.get() + ": ok");
+            notes.forEach(note -> context.out().println("note: " + note));
+            return ExitCode.OK;
+        });
+    }
+
+    CommandSpec show() {
+        CommandSpec spec = CommandSpecs.create(
+                "show",
+                "Prints every setting with its value and where the value comes from: a flag, the environment,"
+                        + " the file or the default. Secrets are masked.",
+                "",
+                "Example:  SCRIMP_PORT=9990 scrimp config show -c scrimp.json");
+        ConfigFlags flags = new ConfigFlags(spec)
+                .withJoin("Load balancer to join, as for lb and backend. Repeatable")
+                .withApplications()
+                .withAcme()
+                .withDocker()
+                .withAdminAddress();
+        return CommandSpecs.runs(spec, () -> {
+            LoadedConfig config = context.loader().load(flags.request(Optional.empty()));
+            PrintWriter out = context.out();
+            out.println(
+                    config.file().map(path -> "# file: " + path).orElse("# no file: defaults, environment and flags"));
+            for (EffectiveValue value : config.values()) {
+                out.println(value);
+            }
+            config.skipped().forEach(problem -> out.println("# note: " + problem));
+            config.warnings().forEach(note -> out.println("# note: " + note));
+            return ExitCode.OK;
+        });
+    }
+
+    CommandSpec schema() {
+        CommandSpec spec = CommandSpecs.create(
+                "schema",
+                "Prints a JSON Schema, with which editors complete and explain the keys.",
+                "",
+                "Example:  scrimp config schema --applications > application.schema.json",
+                "",
+                "Name it in the first line of a YAML file:",
+                "  # yaml-language-server: $schema=application.schema.json",
+                "or with the key \"$schema\" of a JSON file.");
+        BooleanSupplier applications = CommandSpecs.flag(
+                spec, "For the files of applications. Default: for the configuration file", "--applications");
+        return CommandSpecs.runs(spec, () -> {
+            context.out()
+                    .println((applications.getAsBoolean() ? JsonSchema.ofApplications() : JsonSchema.ofConfiguration(context.loader().schema()))
+                            .toPrettyString());
+            return ExitCode.OK;
+        });
+    }
+
+    /** Checks the file for the role that it names. Without a role, checks only the rules for both roles. */
+    private LoadedConfig load(Optional<Path> named) throws Exception {
+        LoadedConfig config = context.loader().load(new LoadRequest(named, Optional.empty(), Overrides.NONE));
+        return config.config().role().isEmpty()
+                ? config
+                : context.loader().load(new LoadRequest(named, config.config().role(), Overrides.NONE));
+    }
+}

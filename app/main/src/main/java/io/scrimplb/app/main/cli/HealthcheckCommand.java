@@ -1,0 +1,80 @@
+package io.scrimplb.app.main.cli;
+
+import io.scrimplb.app.core.cli.AdminClient;
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.ProcessSearch;
+
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code scrimp healthcheck}. */
+final class HealthcheckCommand implements Callable<Integer> {
+    private final CommandContext context;
+    private final CommandSpec spec;
+    private final ConfigFlags flags;
+
+    HealthcheckCommand(CommandContext context) {
+        this.context = context;
+        this.spec = CommandSpecs.create(
+                "healthcheck",
+                "Asks the process on this machine whether it is ready.\nExit code 0 means ready," + " 1 not ready.",
+                this,
+                "",
+                "Example:  HEALTHCHECK CMD java -jar scrimp-proxy.jar healthcheck");
+        this.flags = new ConfigFlags(spec).withProcessAddress();
+    }
+
+    CommandSpec spec() {
+        return spec;
+    }
+
+    @Override
+    public Integer call() throws Exception {
+        LoadedConfig loaded = context.locate(flags);
+        ProcessSearch search = ProcessSearch.of(loaded);
+        List<Answer> answers =
+                search.ofFirstRole().stream().map(HealthcheckCommand::ask).toList();
+        if (answers.isEmpty()) {
+            answers = List.of(new Answer(false, "not ready: no process answers at " + search.places()));
+        }
+        answers.forEach(answer -> (answer.ready() ? context.out() : context.err()).println(answer.line()));
+        return answers.stream().allMatch(Answer::ready) ? ExitCode.OK : ExitCode.FAILURE;
+    }
+
+    /** @param line one line for the user */
+    private record Answer(boolean ready, String line) {}
+
+    /** The first reason in a 503, after a colon; else empty. */
+    private static String reason(AdminClient.Reply reply) {
+        return reply.status() == HttpURLConnection.HTTP_UNAVAILABLE
+                ? reply.body()
+                        .lines()
+                        .findFirst()
+                        .map(line -> ": " + QuotedText.printable(line))
+                        .orElse("")
+                : "";
+    }
+
+    /** Requests {@code /readyz}. */
+    private static Answer ask(AdminClient process) {
+        try {
+            AdminClient.Reply reply = process.get("/readyz");
+            return reply.ok()
+                    ? new Answer(true, "ready: " + process.address())
+                    : new Answer(
+                            false, "not ready: " + process.address() + " answers " + reply.status() + reason(reply));
+        } catch (IOException failed) {
+            return new Answer(
+                    false, "not ready: " + process.address() + " does not answer (" + IoErrorText.text(failed) + ")");
+        }
+    }
+}

@@ -1,0 +1,118 @@
+package io.scrimplb.app.main.cli;
+
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+
+import io.scrimplb.app.core.config.ConfigException;
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.process.jvm.ClassDataArchive;
+import io.scrimplb.app.core.process.jvm.MemoryPlan;
+import io.scrimplb.membership.Role;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
+
+/** {@code scrimp jvm-options}. */
+final class JvmOptionsCommand implements Callable<Integer> {
+    private final CommandContext context;
+    private final CommandSpec spec;
+    private final ConfigFlags flags;
+    private final PositionalParamSpec role;
+    private final OptionSpec archives;
+
+    JvmOptionsCommand(CommandContext context) {
+        this.context = context;
+        this.spec = CommandSpecs.create(
+                "jvm-options",
+                "Prints options for java that keep a process small.\nThey keep a load balancer within limits.memory. A"
+                        + " running JVM cannot change its heap limit, so they have to be known before it starts.",
+                this,
+                "",
+                "Example:  java $(java -jar scrimp-proxy.jar jvm-options lb) \\",
+                "              -jar scrimp-proxy.jar lb");
+        this.flags = new ConfigFlags(spec);
+        this.role = PositionalParamSpec.builder()
+                .paramLabel("ROLE")
+                .type(Role.class)
+                .converters(CommandSpecs.checked(JvmOptionsCommand::role))
+                .arity("1")
+                .required(true)
+                .description("lb or backend")
+                .build();
+        this.archives = OptionSpec.builder("--archive")
+                .paramLabel("DIRECTORY")
+                .type(Path.class)
+                .description(
+                        "Also starts faster: keeps the program's classes there in the form that the JVM uses. Creates"
+                                + " that file first if there is none for this jar and this JVM, which takes some seconds")
+                .build();
+        spec.addPositional(role);
+        spec.addOption(archives);
+    }
+
+    private static Role role(String text) {
+        return switch (text) {
+            case "lb" -> Role.LOAD_BALANCER;
+            case "backend" -> Role.BACKEND;
+            default -> throw new IllegalArgumentException("'" + text + "' is no role; use lb or backend");
+        };
+    }
+
+    CommandSpec spec() {
+        return spec;
+    }
+
+    @Override
+    public Integer call() throws Exception {
+        Role asked = role.getValue();
+        List<String> options = new ArrayList<>(plan(asked).options());
+        options.addAll(archive(archives.getValue()));
+        options.forEach(context.out()::println);
+        return ExitCode.OK;
+    }
+
+    /** A backend needs the same memory everywhere. */
+    private MemoryPlan plan(Role asked) throws ConfigException {
+        if (asked == Role.BACKEND) {
+            return MemoryPlan.ofThisMachine(asked, OptionalLong.empty());
+        }
+        LoadedConfig config = context.loader().load(flags.request(Optional.of(asked)));
+        LoadBalancerConfig own = config.config().loadBalancer();
+        MemoryPlan plan = MemoryPlan.ofThisMachine(asked, own.limits().memoryBytes());
+        return own.tls().http3() ? plan.withHttp3() : plan;
+    }
+
+    /** A process starts without an archive too, so its options are printed in any case. */
+    private List<String> archive(@Nullable Path directory) throws InterruptedException {
+        Path jar = Path.of(System.getProperty("java.class.path", ""));
+        if (directory == null) {
+            return List.of();
+        }
+        try {
+            if (directory.toString().matches(".*\\s.*")) {
+                throw new IOException("its path has a blank, which the shell would split");
+            }
+            if (!Files.isRegularFile(jar)) {
+                throw new IOException("the program does not run from a jar");
+            }
+            ClassDataArchive archive = ClassDataArchive.of(jar, directory);
+            archive.ensure();
+            return archive.options();
+        } catch (IOException e) {
+            context.err().println("scrimp: no archive of classes in " + directory + ": " + CommandSpecs.oneLine(e));
+            return List.of();
+        }
+    }
+}

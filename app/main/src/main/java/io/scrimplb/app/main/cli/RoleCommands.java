@@ -1,0 +1,123 @@
+package io.scrimplb.app.main.cli;
+
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+
+import io.scrimplb.app.core.config.AcmeConfig;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.StaticBackendLimit;
+import io.scrimplb.app.core.process.jvm.MemoryPlan;
+import io.scrimplb.membership.Role;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** The commands that run a role until a signal ends it. */
+record RoleCommands(CommandContext context) {
+    CommandSpec lb() {
+        CommandSpec spec = CommandSpecs.create(
+                "lb",
+                "Runs a load balancer. It needs no configuration file.",
+                "",
+                "Examples:  scrimp lb --app blog=3000,blog.example.com --acme me@example.com",
+                "           scrimp lb -c /etc/scrimplb/scrimp.json",
+                "           scrimp lb --join INVITATION      (from 'scrimp invite --role lb')",
+                "           scrimp lb --replace");
+        ConfigFlags flags = new ConfigFlags(spec)
+                .withJoin(
+                        "An invitation, or another load balancer of the same cluster. Both then serve the same applications. Default port:"
+                                + " 9999. Repeatable")
+                .withApplications()
+                .withAcme()
+                .withAdminAddress();
+        OptionSpec docker = OptionSpec.builder("--docker")
+                .hidden(true)
+                .type(String.class)
+                .arity("0..1")
+                .fallbackValue("")
+                .build();
+        spec.addOption(docker);
+        OptionSpec replace = OptionSpec.builder("--replace")
+                .description("Takes over from the load balancer that runs with the same state-dir, without losing a"
+                        + " connection. If this one cannot start, the other one goes on")
+                .build();
+        spec.addOption(replace);
+        return CommandSpecs.runs(spec, () -> {
+            if (docker.getValue() != null) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "a load balancer faces the internet, so it never holds the socket of Docker; run 'scrimp backend --docker' beside it");
+            }
+            context.roles().prepare();
+            LoadedConfig config = context.loader().load(flags.request(Optional.of(Role.LOAD_BALANCER)));
+            context.logWarnings(config);
+            if (flags.hasAcme()) {
+                config.config().loadBalancer().tls().acme().ifPresent(RoleCommands::logTerms);
+            }
+            StaticBackendLimit.check(config);
+            checkHeap(config.config().loadBalancer().limits().memoryBytes());
+            return context.roles().runLoadBalancer(config, Boolean.TRUE.equals(replace.getValue()));
+        });
+    }
+
+    CommandSpec backend() {
+        CommandSpec spec = CommandSpecs.create(
+                "backend",
+                "Announces the applications of this machine to load balancers.",
+                "",
+                "Examples:  scrimp backend --join INVITATION --app blog=8081,blog.example.com",
+                "           scrimp backend --docker",
+                "           scrimp backend --app db=5432/tcp@8500",
+                "",
+                "'scrimp invite' on a load balancer prints an invitation. Without --join, it",
+                "joins the cluster of its last invitation, or the load balancer on this machine.");
+        ConfigFlags flags = new ConfigFlags(spec)
+                .withJoin("An invitation, or the address of a load balancer. Default port: 9999. Repeatable")
+                .withApplications()
+                .withDocker()
+                .withTunnel()
+                .withAdminAddress();
+        return CommandSpecs.runs(spec, () -> {
+            context.roles().prepare();
+            LoadedConfig config = context.loader().load(flags.request(Optional.of(Role.BACKEND)));
+            context.logWarnings(config);
+            return context.roles().runBackend(config);
+        });
+    }
+
+    CommandSpec demo() {
+        CommandSpec spec = CommandSpecs.create(
+                "demo",
+                "Runs a load balancer and two small backends on this machine.",
+                "",
+                "Example:  scrimp demo",
+                "It prints a URL to try and one thing to break, and sends a few requests of its own. Ctrl-C ends it.");
+        return CommandSpecs.runs(spec, () -> context.roles().runDemo());
+    }
+
+    private static void logTerms(AcmeConfig acme) {
+        LoggerFactory.getLogger(RoleCommands.class)
+                .info(
+                        "with --acme you accept the terms of {}",
+                        acme.directory()
+                                .map(url -> "the authority at " + url.getHost())
+                                .orElse("Let's Encrypt: https://letsencrypt.org/repository/"));
+    }
+
+    /** Says it if somebody has set a limit that this process will not keep. */
+    private static void checkHeap(OptionalLong limit) {
+        if (limit.isPresent()
+                && Runtime.getRuntime().maxMemory()
+                        > MemoryPlan.of(Role.LOAD_BALANCER, limit, 0).heapBytes()) {
+            LoggerFactory.getLogger(RoleCommands.class)
+                    .warn(
+                            "this JVM does not keep to limits.memory: start it with the options that 'scrimp jvm-options lb'"
+                                    + " prints");
+        }
+    }
+}

@@ -1,0 +1,214 @@
+package io.scrimplb.app.main.cli;
+
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.RoleRunner;
+
+import io.scrimplb.app.routing.balancer.FeatureModule;
+import io.scrimplb.app.main.ScrimpModules;
+import java.util.ArrayList;
+import io.scrimplb.app.core.config.ConfigException;
+import io.scrimplb.app.core.config.ConfigLoader;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.process.Version;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
+
+/** Runs a command line. After an error, prints one or two lines on standard error and returns an exit code. */
+final class ScrimpProgram {
+    private static final String DEBUG_VARIABLE = "SCRIMP_DEBUG";
+
+    /** The headings of {@code --help}, each with its commands. */
+    private static final List<String> GROUPS = List.of(
+            "Run: lb backend demo",
+            "Applications: add remove deploy promote rollback drain reload",
+            "Look: status console logs top explain doctor",
+            "Machines: invite members revoke backup restore");
+
+    /** The commands that belong to no feature module. */
+    private static final List<String> COMMON = List.of("lb", "backend", "demo", "validate", "config", "invite", "members", "revoke", "secret", "token", "explain", "backup", "restore", "healthcheck", "jvm-options");
+
+    private final CommandContext context;
+    private final boolean debug;
+
+    ScrimpProgram(
+            RoleRunner roles,
+            Map<String, String> environment,
+            PrintWriter out,
+            PrintWriter err,
+            BooleanSupplier interactive) {
+        this(roles, environment, ConfigLoader.SEARCH_PATH, out, err, interactive);
+    }
+
+    ScrimpProgram(
+            RoleRunner roles,
+            Map<String, String> environment,
+            List<Path> searchPath,
+            PrintWriter out,
+            PrintWriter err,
+            BooleanSupplier interactive) {
+        this.context = new CommandContext(roles, new ConfigLoader(ScrimpModules.schema(), environment, searchPath), out, err, interactive);
+        this.debug = !List.of("", "0", "false").contains(environment.getOrDefault(DEBUG_VARIABLE, ""));
+    }
+
+    int run(String... args) {
+        try {
+            return commandLine(args.length == 0 ? "" : args[0]).execute(args);
+        } catch (RuntimeException | Error failure) {
+            // The parser handles exceptions of a command, but not errors, such as those of a damaged jar.
+            return report(failure);
+        }
+    }
+
+    /**
+     * Describes only the command that runs, because each description takes a few milliseconds. If the first word is no
+     * command, describes all of them, for help and suggestions.
+     */
+    CommandLine commandLine(String first) {
+        List<String> names = commandNames();
+        CommandSpec top = top();
+        if (names.contains(first)) {
+            top.addSubcommand(first, command(first));
+        } else {
+            names.forEach(name -> top.addSubcommand(name, command(name)));
+            top.addSubcommand("help", new CommandLine(new CommandLine.HelpCommand()));
+        }
+        CommandLine program = new CommandLine(top);
+        program.setOut(context.out());
+        program.setErr(context.err());
+        // Otherwise -config-fil would mean -c with the value onfig-fil.
+        program.setPosixClusteredShortOptionsAllowed(false);
+        // The words of another program stay as they are, also curl's @FILE.
+        program.setExpandAtFiles(!first.equals("deploy"));
+        program.setParameterExceptionHandler(new UsageErrors());
+        program.setExecutionExceptionHandler((failure, command, parsed) -> report(failure));
+        return program;
+    }
+
+    private static CommandSpec top() {
+        CommandSpec top = CommandSpecs.group(
+                "scrimp",
+                "A load balancer that routes to applications as soon as they announce themselves.",
+                "a command is missing; begin with lb, backend, add, status or demo",
+                "One machine:  scrimp lb --app blog=3000,blog.example.com --acme me@example.com",
+                "Another one:  scrimp invite      (prints the command to paste there)",
+                "Exit codes:   0 success, 1 failure, 2 wrong usage, 3 wrong configuration, 4 a port cannot be used");
+        top.versionProvider(() -> new String[] {"scrimp " + Version.current()});
+        top.addOption(OptionSpec.builder("-V", "--version")
+                .versionHelp(true)
+                .description("Shows the version")
+                .build());
+        top.usageMessage().commandListHeading("%n").footerHeading("%n").width(100);
+        top.usageMessage().sectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, ScrimpProgram::commandList);
+        return top;
+    }
+
+    /** The everyday commands in groups, and then the names of the others, so that it fits on a screen. */
+    private static String commandList(CommandLine.Help help) {
+        Map<String, CommandLine> others = new TreeMap<>(help.commandSpec().subcommands());
+        StringBuilder list = new StringBuilder();
+        for (String group : GROUPS) {
+            String[] parts = group.split(": ", 2);
+            list.append(parts[0]).append(":\n");
+            for (String name : parts[1].split(" ", -1)) {
+                CommandLine command = others.remove(name);
+                if (command != null) {
+                    list.append("  %-10s%s\n"
+                            .formatted(
+                                    name,
+                                    command.getCommandSpec().usageMessage().description()[0]));
+                }
+            }
+        }
+        String more = String.join(", ", others.keySet()).replaceAll("(.{1,80})( |$)", "  $1\n");
+        return list + "More, each with --help:\n" + more;
+    }
+
+    /** The names of all commands. */
+    private static List<String> commandNames() {
+        List<String> names = new ArrayList<>(COMMON);
+        for (FeatureModule module : ScrimpModules.ALL) {
+            names.addAll(module.commandNames());
+        }
+        return names;
+    }
+
+    private CommandSpec command(String name) {
+        for (FeatureModule module : ScrimpModules.ALL) {
+            if (module.commandNames().contains(name)) {
+                return module.command(name, context);
+            }
+        }
+        return switch (name) {
+            case "lb" -> new RoleCommands(context).lb();
+            case "backend" -> new RoleCommands(context).backend();
+            case "demo" -> new RoleCommands(context).demo();
+            case "validate" -> new ConfigCommands(context).validate();
+            case "config" -> CommandSpecs.group(
+                                "config",
+                                "Shows the configuration.",
+                                "a command is missing; use 'scrimp config show' or 'scrimp config schema'",
+                                "",
+                                "Example:  scrimp config show -c scrimp.json")
+                        .addSubcommand("show", new ConfigCommands(context).show())
+                        .addSubcommand("schema", new ConfigCommands(context).schema());
+            case "invite" -> new InviteCommand(context).spec();
+            case "members" -> new MemberCommands(context).members();
+            case "revoke" -> new MemberCommands(context).revoke();
+            case "secret" -> new SecretCommand(context).spec().addSubcommand("rotate", new MemberCommands(context).rotate());
+            case "token" -> CommandSpecs.group(
+                                "token",
+                                "Makes and lists tokens for automatic scaling and the admin API.",
+                                "a command is missing; use 'scrimp token create' or 'scrimp token list'",
+                                "",
+                                "Example:  scrimp token create --domains '*.example.com' --ttl 1h")
+                        .addSubcommand("create", new TokenCreateCommand(context).spec())
+                        .addSubcommand("list", new MemberCommands(context).tokenList());
+            case "explain" -> new ExplainCommand(context).spec();
+            case "backup" -> new BackupCommands(context).backup();
+            case "restore" -> new BackupCommands(context).restore();
+            case "healthcheck" -> new HealthcheckCommand(context).spec();
+            case "jvm-options" -> new JvmOptionsCommand(context).spec();
+            default -> throw new IllegalArgumentException("unknown command " + name);
+        };
+    }
+
+    private int report(Throwable failure) {
+        if (debug) {
+            failure.printStackTrace(context.err());
+        }
+        if (failure instanceof ConfigException config) {
+            config.problems().forEach(context.err()::println);
+            return ExitCode.CONFIGURATION;
+        }
+        if (failure instanceof StartException start) {
+            return report(CommandFailure.of(start));
+        }
+        if (failure instanceof CommandFailure known) {
+            context.err().println("scrimp: " + known.getMessage());
+            return known.exitCode();
+        }
+        if (failure instanceof OutOfMemoryError) {
+            context.err()
+                    .println("scrimp: out of memory (" + CommandSpecs.oneLine(failure)
+                            + "); raise limits.memory, or make the configuration smaller");
+            return ExitCode.FAILURE;
+        }
+        context.err()
+                .println("scrimp: internal error: " + CommandSpecs.oneLine(failure)
+                        + (debug ? "" : "; set " + DEBUG_VARIABLE + "=1 for details"));
+        return ExitCode.FAILURE;
+    }
+}

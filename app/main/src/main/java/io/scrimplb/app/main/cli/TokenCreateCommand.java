@@ -1,0 +1,240 @@
+package io.scrimplb.app.main.cli;
+
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.ProcessApi;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.TokenFlags;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.ApiToken;
+import io.scrimplb.app.core.admin.ApiTokenKey;
+import io.scrimplb.app.core.cluster.ClusterBootstrap;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.membership.trust.JoinToken;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+
+/** {@code scrimp token create}. Takes the secret only from the configuration, because other users can see arguments. */
+final class TokenCreateCommand implements Callable<Integer> {
+    private static final String BACKEND = "backend";
+    /** A backend needs its token only to join. */
+    private static final String JOIN_TTL = "1h";
+    /** Clients of the admin API need theirs for every request. */
+    private static final String API_TTL = "90d";
+
+    private final CommandContext context;
+    private final CommandSpec spec;
+    private final ConfigFlags flags;
+    private final OptionSpec role;
+    private final OptionSpec name;
+    private final Map<String, OptionSpec> limits;
+    private final OptionSpec ttl;
+
+    TokenCreateCommand(CommandContext context) {
+        this.context = context;
+        this.spec = CommandSpecs.create(
+                "create",
+                "Prints a token for a backend or the admin API. Run this on a load balancer.",
+                this,
+                "",
+                "Examples:",
+                "  scrimp token create --domains '*.example.com' --ports 443 --ttl 1h",
+                "  scrimp token create --role operator --name alice",
+                "",
+                "Any number of backends can join with one token, as automatic scaling needs it.",
+                "For one machine, use 'scrimp invite'. The others use the admin API: an operator",
+                "may do everything, a viewer only read, an announcer only announce applications.",
+                "Anyone who has a token can use it, until it expires or 'scrimp revoke' ends it.");
+        this.flags = new ConfigFlags(spec);
+        this.role = CommandSpecs.text(
+                spec,
+                "--role",
+                "ROLE",
+                "backend, operator, viewer or announcer. Default: " + BACKEND,
+                TokenCreateCommand::access);
+        this.name = CommandSpecs.text(
+                spec, "--name", "NAME", "Who uses the token, for lists and the history of changes", text -> text);
+        this.limits = limits(spec);
+        this.ttl = CommandSpecs.text(
+                spec,
+                "--ttl",
+                "DURATION",
+                "How long the token is valid, such as 30m, 1h or 90d. Default: " + JOIN_TTL + " for a backend, "
+                        + API_TTL + " for others",
+                TokenFlags::ttl);
+    }
+
+    /** Adds the flags that limit a backend. By their names without dashes. */
+    static Map<String, OptionSpec> limits(CommandSpec spec) {
+        Map<String, OptionSpec> limits = new LinkedHashMap<>();
+        limits.put(
+                "domains",
+                CommandSpecs.text(
+                        spec,
+                        "--domains",
+                        "DOMAIN[,...]",
+                        "Domains that may be claimed with it, such as '*.example.com'. Default: any",
+                        TokenFlags::domains));
+        limits.put(
+                "ports",
+                CommandSpecs.text(
+                        spec,
+                        "--ports",
+                        "PORT[,...]",
+                        "Listen ports that may be used with it, such as 443,8000-8999. Naming a port allows raw TCP and UDP there. Default: all that the load balancer"
+                                + " allows",
+                        TokenFlags::ports));
+        limits.put(
+                "addresses",
+                CommandSpecs.text(
+                        spec,
+                        "--addresses",
+                        "ADDRESS[/BITS][,...]",
+                        "Where the applications may run, such as 10.0.0.0/24, besides the address from which it connects."
+                                + " Default: nowhere else",
+                        TokenFlags::addresses));
+        return limits;
+    }
+
+    CommandSpec spec() {
+        return spec;
+    }
+
+    /** The access to the admin API that a role has; empty for a backend, which joins the cluster. */
+    private static Optional<Access> access(String role) {
+        String wanted = role.toLowerCase(Locale.ROOT);
+        return switch (wanted) {
+            case BACKEND -> Optional.empty();
+            case "lb", "load-balancer" ->
+                throw new IllegalArgumentException("a load balancer needs an invitation: scrimp invite --role lb");
+            default ->
+                Optional.of(Access.ofRole(wanted)
+                        .orElseThrow(() -> new IllegalArgumentException("unknown role " + QuotedText.quote(role)
+                                + "; use backend, operator, viewer or announcer")));
+        };
+    }
+
+    @Override
+    public Integer call() throws Exception {
+        Optional<Access> access = access(value(role, BACKEND));
+        checkFlags(access);
+        LoadedConfig config = context.loader().load(flags.request(Optional.empty()));
+        ClusterSecret secret = ClusterBootstrap.presentSecret(config.config())
+                .orElseThrow(() -> new CommandFailure(
+                        ExitCode.CONFIGURATION,
+                        "a token needs the cluster secret: run this as the user of a load balancer or with sudo, use -c FILE with its"
+                                + " configuration, or set SCRIMP_CLUSTER_SECRET or SCRIMP_CLUSTER_SECRET_FILE"));
+        Claims claims = access.isPresent() && access.get() != Access.ANNOUNCE ? Claims.UNLIMITED : claims();
+        Instant end = Clock.systemUTC()
+                .instant()
+                .plus(TokenFlags.ttl(value(ttl, access.isPresent() ? API_TTL : JOIN_TTL)))
+                .truncatedTo(ChronoUnit.SECONDS);
+        String token;
+        try {
+            if (access.isEmpty()) {
+                TokenFlags.checkName(value(name, ""));
+            }
+            token = access.isPresent()
+                    ? ApiTokenKey.of(secret).sign(new ApiToken(value(name, ""), access.get(), claims, end))
+                    : JoinToken.create(secret, Role.BACKEND, claims, end).reveal();
+        } catch (IllegalArgumentException bad) {
+            throw usage(CommandSpecs.oneLine(bad));
+        }
+        context.out().println(token);
+        String listing = register(config, token)
+                ? ""
+                : " No load balancer here has listed it, so you can revoke it only after its first use.";
+        warn(claims);
+        context.hint((access.isPresent()
+                        ? "It is valid until " + end + " at every load balancer of the cluster. HTTP clients send it as"
+                                + " 'Authorization: Bearer TOKEN'. Commands take it from admin-token or"
+                                + " SCRIMP_ADMIN_TOKEN."
+                        : "A backend can join with this token until " + end
+                                + ". Give it to the backend as join-token in its"
+                                + " configuration, as SCRIMP_JOIN_TOKEN, or in a file that SCRIMP_JOIN_TOKEN_FILE names.")
+                + listing);
+        return ExitCode.OK;
+    }
+
+    /** The token is valid without this, and is then listed at its first use. */
+    private boolean register(LoadedConfig config, String token) {
+        try {
+            ProcessApi.of(config, Role.LOAD_BALANCER)
+                    .post(
+                            "/api/v1/tokens",
+                            JsonNodeFactory.instance
+                                    .objectNode()
+                                    .put("token", token)
+                                    .put("name", value(name, "")));
+            return true;
+        } catch (CommandFailure e) {
+            return false;
+        }
+    }
+
+    /** Refuses flags that would have no effect: they might be meant as a limit. */
+    private void checkFlags(Optional<Access> access) {
+        if (access.isPresent() && name.getValue() == null) {
+            throw usage("--name is missing; say who uses the token, such as --name alice");
+        }
+        if (access.isPresent() && access.get() != Access.ANNOUNCE) {
+            for (OptionSpec limit : limits.values()) {
+                if (limit.getValue() != null) {
+                    throw usage(limit.longestName() + " does not limit the role "
+                            + access.get().role() + "; it is for a backend or an announcer");
+                }
+            }
+        }
+    }
+
+    private Claims claims() {
+        Function<String, Optional<String>> given =
+                flag -> Optional.ofNullable(limits.get(flag)).map(option -> option.<String>getValue());
+        return TokenFlags.claims(given.apply("domains"), given.apply("ports"), given.apply("addresses"));
+    }
+
+    private void warn(Claims claims) {
+        if (claims.domains().isEmpty() && !claims.unlimited()) {
+            context.err()
+                    .println("Warning: without --domains, "
+                            + (claims.isOperator()
+                                    ? "and without --ports, the holder counts as one of your own machines: it can serve every application, and gets its settings."
+                                    : "the token allows every domain at its ports, unless others have it.")
+                            + " For somebody else, use --domains.");
+        }
+        claims.addresses().stream()
+                .filter(range -> range.prefixLength() == 0)
+                .findFirst()
+                .ifPresent(range -> context.err()
+                        .println("Warning: --addresses " + range
+                                + " allows to direct requests to every host that the load balancer can reach."
+                                + " Use the network of the applications instead."));
+    }
+
+    private ParameterException usage(String message) {
+        return new ParameterException(spec.commandLine(), message);
+    }
+
+    private static String value(OptionSpec option, String absent) {
+        String given = option.getValue();
+        return given == null ? absent : given;
+    }
+}

@@ -1,0 +1,96 @@
+package io.scrimplb.app.main.cli;
+
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ExitCode;
+
+import io.scrimplb.app.model.schema.Suggestion;
+import java.io.PrintWriter;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.stream.Collectors;
+import picocli.CommandLine;
+import picocli.CommandLine.IParameterExceptionHandler;
+import picocli.CommandLine.MissingParameterException;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.UnmatchedArgumentException;
+
+/** Reports an invalid command line in two lines: the error, and how to get help. */
+final class UsageErrors implements IParameterExceptionHandler {
+    /** Where to find what people expect as a command or flag. Each line has such words, a colon, and the advice. */
+    private static final String ADVICE = """
+            maintenance: start and end it in 'scrimp console'
+            --cert --certificate --key --tls: name "certificates" in "load-balancer-config" of the configuration file
+            --strip-prefix --rewrite: write "filters: [{rewrite: {path: /}}]" into the application's file
+            --spa --fallback: write "fallback" into "files" in the application's file
+            --auth --basic-auth --password: write the filter "auth" into the application's file; 'scrimp hash-password' helps
+            --redirect: write the filter "respond" into the application's file
+            """;
+
+    @Override
+    public int handleParseException(ParameterException failure, String[] args) {
+        CommandLine command = failure.getCommandLine();
+        PrintWriter err = command.getErr();
+        err.println("scrimp: " + message(failure, command));
+        err.println("try '" + command.getCommandSpec().qualifiedName() + " --help'");
+        return ExitCode.USAGE;
+    }
+
+    private static String message(ParameterException failure, CommandLine command) {
+        if (failure instanceof UnmatchedArgumentException unmatched
+                && !unmatched.getUnmatched().isEmpty()) {
+            String word = unmatched.getUnmatched().get(0);
+            boolean flag = word.startsWith("-");
+            if (!flag && command.getSubcommands().isEmpty()) {
+                return "unexpected argument '" + clean(word) + "'; '"
+                        + command.getCommandSpec().qualifiedName() + "' takes only " + arguments(command) + "flags";
+            }
+            return flag ? unknownFlag(word, command) : unknownCommand(word, command);
+        }
+        if (failure instanceof MissingParameterException missing
+                && missing.getMissing().get(0) instanceof OptionSpec option) {
+            return "the flag '" + nameOf(option) + "' needs a value: " + option.paramLabel();
+        }
+        return CommandSpecs.oneLine(failure);
+    }
+
+    private static String arguments(CommandLine command) {
+        return command.getCommandSpec().positionalParameters().stream()
+                .map(argument -> argument.paramLabel() + " and ")
+                .collect(Collectors.joining());
+    }
+
+    private static String nameOf(OptionSpec option) {
+        return Arrays.stream(option.names())
+                .filter(name -> name.startsWith("--"))
+                .findFirst()
+                .orElse(option.longestName());
+    }
+
+    private static String unknownCommand(String word, CommandLine command) {
+        return "unknown command '" + clean(word) + "'"
+                + hint(word, command.getSubcommands().keySet());
+    }
+
+    private static String unknownFlag(String word, CommandLine command) {
+        String flag = word.indexOf('=') > 0 ? word.substring(0, word.indexOf('=')) : word;
+        boolean ofSubcommand = command.getSubcommands().values().stream()
+                .anyMatch(sub -> sub.getCommandSpec().optionsMap().containsKey(flag));
+        if (ofSubcommand) {
+            return "write the flag '" + clean(flag) + "' after the command";
+        }
+        return "unknown flag '" + clean(flag) + "'"
+                + hint(flag, command.getCommandSpec().optionsMap().keySet());
+    }
+
+    private static String hint(String word, Collection<String> known) {
+        return Suggestion.advice(word, ADVICE)
+                .map(advice -> "; " + advice)
+                .or(() -> Suggestion.closest(word, known).map(found -> " (did you mean '" + found + "'?)"))
+                .orElse("");
+    }
+
+    private static String clean(String word) {
+        return word.replaceAll("\\p{Cntrl}", "?");
+    }
+}

@@ -1,0 +1,246 @@
+package io.scrimplb.app.main.demo;
+
+import io.scrimplb.app.access.ConsoleFeature;
+import io.scrimplb.app.main.ScrimpModules;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.config.ConfigException;
+import io.scrimplb.app.core.config.ConfigLoader;
+import io.scrimplb.app.core.config.LoadRequest;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.core.feature.RunningRole;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
+import io.scrimplb.app.main.backend.Backend;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
+import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * The demo: a load balancer that publishes its address in a seed file, and two backends that find it there, join, and
+ * announce one application. All run in this process and on the loopback address.
+ */
+public final class Demo implements RunningRole {
+    private static final int ANY_PORT = 0;
+    private static final int FIRST_PORT = 8080;
+    private static final int LAST_PORT = 8099;
+    private static final int ADMIN_PORT = 9494;
+    private static final List<String> BACKENDS = List.of("backend-1", "backend-2");
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
+    private static final long POLL_NANOS = 10_000_000;
+
+    private final List<AutoCloseable> parts = new ArrayList<>();
+    private final ClusterSecret secret = ClusterSecret.generate();
+    private final int port;
+    private final int adminPort;
+    private final Path directory;
+    private final PrintWriter out;
+    private String adminUrl = "";
+
+    private Demo(int port, int adminPort, Path directory, PrintWriter out) {
+        this.out = out;
+        this.port = port;
+        this.adminPort = adminPort;
+        this.directory = directory;
+    }
+
+    /** Starts everything, prints how to try it, and from then on what happens. */
+    public static Demo start(PrintWriter out) throws StartException {
+        return start(FIRST_PORT, ADMIN_PORT, out);
+    }
+
+    /** As {@link #start}, but leaves the usual ports to the programs of this machine, which may start at any moment. */
+    public static Demo startOnAnyPorts(PrintWriter out) throws StartException {
+        return start(ANY_PORT, ANY_PORT, out);
+    }
+
+    private static Demo start(int firstPort, int adminPort, PrintWriter out) throws StartException {
+        try {
+            Demo demo = new Demo(
+                    freePort(firstPort, LAST_PORT),
+                    freePort(adminPort, adminPort),
+                    Files.createTempDirectory("scrimp-demo"),
+                    out);
+            try {
+                demo.start();
+            } catch (StartException e) {
+                demo.close();
+                if (e.kind() == StartException.Kind.PORT && firstPort != ANY_PORT && firstPort < LAST_PORT) {
+                    // Another program was quicker, such as a second demo.
+                    return start(firstPort + 1, adminPort, out);
+                }
+                throw e;
+            } catch (IOException | ConfigException | RuntimeException e) {
+                demo.close();
+                throw e;
+            }
+            demo.showBanner();
+            demo.parts.add(new DemoTraffic(demo.url(), demo::narrate));
+            return demo;
+        } catch (IOException | ConfigException e) {
+            throw new StartException(StartException.Kind.FAILED, "the demo cannot start: " + e.getMessage());
+        }
+    }
+
+    private void start() throws StartException, IOException, ConfigException {
+        InetAddress loopback = InetAddress.getLoopbackAddress();
+        ObjectMapper json = new ObjectMapper();
+        ObjectNode config = common(json, loopback);
+        config.put("admin-address", loopback.getHostAddress() + ":" + adminPort);
+        config.putObject("load-balancer-config")
+                .put("balance", "round-robin")
+                // Of its own, or it would look for the backends of the last demo.
+                .put("state-dir", directory.resolve("state").toString());
+        LoadBalancer loadBalancer = LoadBalancer.start(
+                load(json, config, "lb", Role.LOAD_BALANCER),
+                new ListenDefaults(loopback, port, ListenerTlsPolicy.HTTPS_PORT));
+        parts.add(loadBalancer);
+        if (!loadBalancer.listeners().containsKey(Integer.toString(port))) {
+            throw new StartException(
+                    StartException.Kind.PORT, "port " + port + " was taken by another program just now; try again");
+        }
+        for (String name : BACKENDS) {
+            DemoApplication application = DemoApplication.start(name, this::narrate);
+            parts.add(application);
+            ObjectNode backend = common(json, loopback);
+            backend.put("admin-address", "off");
+            backend.putObject("backend-config")
+                    .putArray("applications")
+                    .addObject()
+                    .put("name", "hello")
+                    .put("listen-port", port)
+                    .put("application-port", application.port());
+            parts.add(Backend.start(load(json, backend, name, Role.BACKEND)));
+        }
+        awaitRouted(loadBalancer);
+        adminUrl = loadBalancer.feature(ConsoleFeature.class).flatMap(ConsoleFeature::operatorLink).map(CompletableFuture::join).orElse("");
+    }
+
+    /** Waits for both backends, so that the first request of the user finds them. */
+    private static void awaitRouted(LoadBalancer loadBalancer) throws StartException {
+        long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
+        while (loadBalancer.status().registry().applications().stream()
+                        .mapToInt(application -> application.endpoints().size())
+                        .sum()
+                < BACKENDS.size()) {
+            if (System.nanoTime() - deadline > 0 || Thread.currentThread().isInterrupted()) {
+                throw new StartException(
+                        StartException.Kind.FAILED,
+                        "the backends of the demo did not join within " + START_TIMEOUT.toSeconds() + " s");
+            }
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+    }
+
+    private ObjectNode common(ObjectMapper json, InetAddress loopback) {
+        ObjectNode config = json.createObjectNode();
+        config.put("bind-address", loopback.getHostAddress());
+        config.put("port", 0);
+        config.put("cluster-name", "scrimp-demo");
+        config.put("cluster-secret", secret.reveal());
+        config.put("provider", "file");
+        config.putObject("provider-config")
+                .put("path", directory.resolve("seeds.json").toString());
+        return config;
+    }
+
+    /** Writes the configuration to a file and loads it, as a user would. */
+    private LoadedConfig load(ObjectMapper json, ObjectNode config, String name, Role role)
+            throws IOException, ConfigException {
+        Path file = directory.resolve(name + ".json");
+        json.writeValue(file.toFile(), config);
+        return new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of())
+                .load(new LoadRequest(Optional.of(file), Optional.of(role), Overrides.NONE));
+    }
+
+    private URI url() {
+        return URI.create("http://127.0.0.1:" + port + "/");
+    }
+
+    private void showBanner() {
+        out.print("""
+
+                  Scrimp LB demo: one load balancer, two backends, nobody configured a route.
+
+                    URL       %1$s
+                    try       for i in 1 2 3 4; do curl -s %1$s; done
+                    console   %2$s
+                    break it  curl %3$s
+
+                  The demo sends a few requests of its own. Crash one of the two applications,
+                  and see whether a request fails. Ctrl-C ends the demo.
+
+                """.formatted(url(), adminUrl, url().resolve(DemoApplication.CRASH_PATH)));
+        out.flush();
+    }
+
+    private void narrate(String sentence) {
+        out.println("  " + sentence);
+        out.flush();
+    }
+
+    /** The HTTP port of the load balancer. */
+    public int port() {
+        return port;
+    }
+
+    private static int freePort(int first, int last) throws IOException {
+        for (int candidate = first; candidate != ANY_PORT && candidate <= last; candidate++) {
+            try (ServerSocket probe = new ServerSocket()) {
+                probe.setReuseAddress(true);
+                probe.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), candidate));
+                return candidate;
+            } catch (IOException taken) {
+                // Try the next one.
+            }
+        }
+        try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return probe.getLocalPort();
+        }
+    }
+
+    @Override
+    public void reload() {}
+
+    @Override
+    public boolean drain() {
+        return true;
+    }
+
+    @Override
+    public void close() {
+        // The traffic first, then the backends.
+        for (int i = parts.size() - 1; i >= 0; i--) {
+            try {
+                parts.get(i).close();
+            } catch (Exception e) {
+                throw new IllegalStateException("the demo did not end cleanly", e);
+            }
+        }
+        try (var files = Files.walk(directory)) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                Files.deleteIfExists(file);
+            }
+        } catch (IOException e) {
+            // Files in the temporary directory do no harm.
+        }
+    }
+}

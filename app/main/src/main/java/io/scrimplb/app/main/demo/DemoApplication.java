@@ -1,0 +1,119 @@
+package io.scrimplb.app.main.demo;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.scrimplb.app.core.process.Worker;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A small web application that answers with its name. A request for {@link #CRASH_PATH} ends it for a while. Thread-safe. */
+final class DemoApplication implements AutoCloseable {
+    static final String CRASH_PATH = "/crash";
+
+    private static final Duration DOWNTIME = Duration.ofSeconds(10);
+
+    private final String name;
+    private final Consumer<String> narrator;
+    private final Worker supervisor;
+    private final AtomicLong answered = new AtomicLong();
+
+    private @Nullable HttpServer server;
+    private int port;
+    private boolean closed;
+
+    private DemoApplication(String name, Consumer<String> narrator) {
+        this.name = name;
+        this.narrator = narrator;
+        this.supervisor = Worker.named(name);
+    }
+
+    /**
+     * Starts it on a free loopback port.
+     *
+     * @param narrator gets a sentence for the user at each crash and restart
+     */
+    static DemoApplication start(String name, Consumer<String> narrator) throws IOException {
+        DemoApplication application = new DemoApplication(name, narrator);
+        application.listen();
+        return application;
+    }
+
+    synchronized int port() {
+        return port;
+    }
+
+    private synchronized void listen() throws IOException {
+        HttpServer started = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
+        started.setExecutor(request -> Worker.runOnce(name, request));
+        started.createContext("/", this::answer);
+        started.start();
+        server = started;
+        port = started.getAddress().getPort();
+    }
+
+    private synchronized void crash() {
+        if (server != null) {
+            server.stop(0);
+            server = null;
+            narrator.accept("The application on " + name + " has crashed.");
+            supervisor.after(DOWNTIME, this::restart);
+        }
+    }
+
+    private synchronized void restart() {
+        try {
+            if (!closed) {
+                listen();
+                narrator.accept("The application on " + name + " runs again.");
+            }
+        } catch (IOException portIsTaken) {
+            supervisor.after(DOWNTIME, this::restart);
+        }
+    }
+
+    private void answer(HttpExchange exchange) throws IOException {
+        boolean crashes = exchange.getRequestURI().getPath().equals(CRASH_PATH);
+        exchange.getRequestBody().transferTo(OutputStream.nullOutputStream());
+        send(
+                exchange,
+                crashes
+                        ? "The application on " + name + " crashes now, and is back in " + DOWNTIME.toSeconds()
+                                + " s.\n"
+                        : "Hello from " + name + "! Answer " + answered.incrementAndGet() + ", request "
+                                + exchange.getRequestHeaders().getFirst("X-Request-Id") + "\n");
+        if (crashes) {
+            supervisor.execute(this::crash);
+        }
+    }
+
+    /** Under the lock, so that a crash cuts no response in two. No load balancer could repeat such a request. */
+    private synchronized void send(HttpExchange exchange, String text) throws IOException {
+        try (exchange) {
+            byte[] body = text.getBytes(StandardCharsets.UTF_8);
+            exchange.getResponseHeaders().set("Content-Type", "text/plain; charset=utf-8");
+            exchange.getResponseHeaders().set(DemoTraffic.NAME_HEADER, name);
+            boolean head = exchange.getRequestMethod().equals("HEAD");
+            exchange.sendResponseHeaders(200, head ? -1 : body.length);
+            if (!head) {
+                exchange.getResponseBody().write(body);
+            }
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        supervisor.close();
+        if (server != null) {
+            server.stop(0);
+            server = null;
+        }
+    }
+}

@@ -1,0 +1,388 @@
+package io.scrimplb.app.main.runtime;
+
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.handover.DatagramHandover;
+import io.scrimplb.app.core.process.handover.HandoverException;
+import io.scrimplb.app.core.process.handover.HandoverServer;
+import io.scrimplb.app.core.process.handover.HandoverState;
+import io.scrimplb.app.core.process.handover.ReplaceableProcess;
+import io.scrimplb.app.core.process.handover.RunningProcess;
+import io.scrimplb.app.core.process.handover.ServiceManager;
+import io.scrimplb.app.core.process.jvm.CompilerPriority;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
+import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.main.warmup.WarmUp;
+import io.scrimplb.proxy.ProxyEngine;
+import io.scrimplb.proxy.ProxyOptions;
+import io.scrimplb.proxy.transport.ListenAddress;
+import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.seed.io.Backoff;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a load balancer as a process of its own. It can take the place of a running one, and the next one can take its place. See the
+ * package {@link io.scrimplb.app.core.process.handover}.
+ */
+public final class LoadBalancerProcess implements ReplaceableProcess {
+    /** Longer than a process that replaces another one waits for its backends and certificates. */
+    private static final Duration GETTING_READY = Duration.ofSeconds(15);
+
+    /** The same if the one before was not ready either, for example because a port was taken: time to find the backends. */
+    private static final Duration FINDING_BACKENDS = Duration.ofSeconds(3);
+
+    /** The default time limit of a health check is 2 s. */
+    private static final Duration FIRST_CHECKS = Duration.ofMillis(2_500);
+
+    /** A backend connects again within a second or two. */
+    private static final Duration FIRST_TUNNELS = Duration.ofSeconds(5);
+
+    /** Longer than requests are held, and short enough for the time limit of a reload by systemd. */
+    private static final Duration HOLDS = Duration.ofSeconds(90);
+
+    /** Settings with which the proxy uses epoll if it can. */
+    private static final Set<ProxyOptions.Transport> EPOLL =
+            EnumSet.of(ProxyOptions.Transport.AUTO, ProxyOptions.Transport.EPOLL);
+
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final Backoff RESUME_RETRY = Backoff.ofMillis(1_000, 15_000);
+
+    private static final String STOPPED = "the new process was stopped";
+
+    private static final Logger log = LoggerFactory.getLogger(LoadBalancerProcess.class);
+
+    private final StateDirectory state;
+    private final SignalLoop signals;
+    private volatile LoadBalancer running;
+    /** Drains what {@link #resume} has replaced. */
+    private volatile CompletableFuture<?> retiring = CompletableFuture.completedFuture(null);
+
+    private LoadBalancerProcess(StateDirectory state, SignalLoop signals, LoadBalancer running) {
+        this.state = state;
+        this.signals = signals;
+        this.running = running;
+    }
+
+    /**
+     * Runs a load balancer until a signal ends it, or until another process has replaced it.
+     *
+     * @param replaces whether to replace the running process. Starts normally if there is none
+     */
+    public static void run(LoadedConfig config, boolean replaces, SignalLoop signals) throws StartException {
+        CompilerPriority.lower();
+        StateDirectory state =
+                new StateDirectory(config.config().loadBalancer().tls().statePath());
+        Optional<RunningProcess> before = replaces ? find(state) : Optional.empty();
+        LoadBalancer started =
+                before.isPresent() ? replace(config, before.get(), signals) : start(config, HandoverState.NONE, true);
+        LoadBalancerProcess process = new LoadBalancerProcess(state, signals, started);
+        try (HandoverServer server = HandoverServer.open(state, Version.current(), process)) {
+            ServiceManager.ready(System.getenv());
+            signals.await(started);
+        }
+        // At most for the drain time.
+        process.retiring.join();
+    }
+
+    private static LoadBalancer start(LoadedConfig config, HandoverState handedOver, boolean cold)
+            throws StartException {
+        Set<Integer> ports = handedOver.sockets().keySet().stream()
+                .filter(listener -> !listener.udp())
+                .map(listener -> listener.address().getPort())
+                .collect(Collectors.toSet());
+        return LoadBalancer.start(
+                config,
+                config.onlyOrchestrator()
+                        ? ListenDefaults.closed()
+                        : ListenDefaults.ofThisMachine(
+                                config.config().loadBalancer().tls(), ports),
+                handedOver,
+                cold && !config.onlyOrchestrator() ? WarmUp::requestPath : proxy -> {});
+    }
+
+    private static Optional<RunningProcess> find(StateDirectory state) throws StartException {
+        try {
+            Optional<RunningProcess> found = RunningProcess.find(state, SavedStates.DIRECTORY, Version.current());
+            if (found.isEmpty()) {
+                log.info("no process uses {}, so there is none to replace", state.path());
+            }
+            return found;
+        } catch (HandoverException e) {
+            throw new StartException(
+                    StartException.Kind.FAILED, "the running load balancer cannot be replaced: " + e.getMessage());
+        }
+    }
+
+    private static StartException failure(String why) {
+        return new StartException(
+                StartException.Kind.FAILED, "the running load balancer is not replaced and goes on: " + why);
+    }
+
+    private static LoadBalancer replace(LoadedConfig config, RunningProcess before, SignalLoop signals)
+            throws StartException {
+        try (before) {
+            ProxyOptions.Transport transport = config.config().loadBalancer().transport();
+            String missing = SocketApi.EPOLL.missing();
+            if (missing != null || !EPOLL.contains(transport)) {
+                before.abort("the new process does not use epoll");
+                throw failure("only the transport epoll can take over its sockets"
+                        + (missing == null ? "; restart it instead" : ", and it cannot be used: " + missing));
+            }
+            WarmUp.beforeReplacing(config.config().loadBalancer().tls().on());
+            before.awaitHolds(HOLDS, signals::isOver);
+            if (signals.isOver()) {
+                before.abort(STOPPED);
+                throw failure(STOPPED);
+            }
+            return replace(config, before, before.takeOver(), signals);
+        } catch (HandoverException e) {
+            throw failure(e.getMessage());
+        }
+    }
+
+    private static LoadBalancer replace(
+            LoadedConfig config, RunningProcess before, HandoverState handedOver, SignalLoop signals)
+            throws StartException, HandoverException {
+        LoadBalancer next;
+        try {
+            // The JVM is warmed up already.
+            next = start(config, handedOver, false);
+        } catch (StartException | RuntimeException | Error e) {
+            before.abort(String.valueOf(e.getMessage()));
+            throw e;
+        }
+        try {
+            Duration limit = before.wasReady() ? GETTING_READY : FINDING_BACKENDS;
+            List<String> obstacles = awaitReady(next, handedOver, limit, () -> before.hasEnded() || signals.isOver());
+            // If the other one has ended, clients wait.
+            if (!before.hasEnded()) {
+                if (signals.isOver()) {
+                    throw failure(STOPPED);
+                }
+                checkServes(next, handedOver);
+                if (before.wasReady() && !obstacles.isEmpty()) {
+                    throw failure("the new process does not get ready: " + String.join("; ", obstacles));
+                }
+                awaitFirstChecks(next);
+            }
+            next.replaced(before::isAlive);
+            next.proxy().handover().accept();
+            DatagramHandover datagrams = before.hasEnded()
+                    ? DatagramHandover.NONE
+                    : before.dismiss(next.proxy().handover().shared());
+            next.proxy().handover().takeOver(datagrams.ports());
+            next.proxy().handover().shareOnly(Set.of());
+            return next;
+        } catch (StartException | HandoverException | RuntimeException | Error e) {
+            next.release();
+            before.abort(String.valueOf(e.getMessage()));
+            next.drain();
+            next.close();
+            throw e;
+        }
+    }
+
+    /** The load balancer before this one serves meanwhile, so no client has to wait for a check, and no UDP flow for a tunnel. */
+    private static void awaitFirstChecks(LoadBalancer next) {
+        long start = System.nanoTime();
+        while (!next.proxy().healthChecks().areAllChecked() && System.nanoTime() - start < FIRST_CHECKS.toNanos()) {
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+        while (next.proxy().handover().lacksTunnel() && System.nanoTime() - start < FIRST_TUNNELS.toNanos()) {
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+    }
+
+    /** A mistake in the new configuration, such as another cluster-secret, must not take down what runs. */
+    private static void checkServes(LoadBalancer next, HandoverState before) throws StartException {
+        // Static applications and remembered routes are served without a cluster too, so they prove nothing.
+        if (!hasFoundCluster(next, before)) {
+            throw failure("with the new configuration no other member of the cluster is found, and it has "
+                    + before.otherMembers()
+                    + "; check cluster-secret, cluster-name and the seeds, or if that is intended,"
+                    + " restart it instead");
+        }
+        int applications = before.applications();
+        int served = next.status().registry().served();
+        if (served == 0 && applications > 0) {
+            throw failure("with the new configuration no application is found, and it serves " + applications
+                    + "; if that is intended, restart it instead");
+        }
+        if (served < applications) {
+            log.warn("{} applications are served, and {} before", served, applications);
+        }
+    }
+
+    private static boolean hasFoundCluster(LoadBalancer next, HandoverState before) {
+        return before.otherMembers() == 0 || next.status().registry().otherMembers() > 0;
+    }
+
+    /**
+     * Waits until a load balancer is ready, is in the cluster, and serves as many applications as the one before.
+     *
+     * @param enough ends the wait early
+     * @return why it is not ready; empty if it is
+     */
+    private static List<String> awaitReady(
+            LoadBalancer next, HandoverState before, Duration limit, BooleanSupplier enough) {
+        long start = System.nanoTime();
+        while (true) {
+            List<String> obstacles = next.notReady();
+            long waited = System.nanoTime() - start;
+            int served = next.status().registry().served();
+            boolean complete = served >= before.applications() || (served > 0 && waited >= FINDING_BACKENDS.toNanos());
+            boolean over = hasFoundCluster(next, before)
+                    ? (obstacles.isEmpty() && complete) || waited >= limit.toNanos()
+                    : waited >= GETTING_READY.toNanos();
+            if (over || enough.getAsBoolean()) {
+                return obstacles;
+            }
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+    }
+
+    @Override
+    public Optional<String> obstacle() {
+        if (signals.isOver()) {
+            return Optional.of("it is stopping");
+        }
+        return running.proxy().handover().isSupported()
+                ? Optional.empty()
+                : Optional.of("only the transport epoll can pass on its sockets; restart it instead");
+    }
+
+    @Override
+    public boolean isReady() {
+        return running.notReady().isEmpty();
+    }
+
+    @Override
+    public Set<String> held() {
+        return running.held();
+    }
+
+    @Override
+    public HandoverState offer() {
+        ProxyEngine proxy = running.proxy();
+        return new HandoverState(
+                proxy.handover().offer(),
+                proxy.handover().ticketKeys(),
+                running.status().registry().served(),
+                running.status().registry().otherMembers());
+    }
+
+    @Override
+    public void keep() {
+        running.proxy().handover().shareOnly(Set.of());
+    }
+
+    @Override
+    public void release() {
+        running.leaveSleepersToNext();
+        running.release();
+        // The watchdog must not wait for the threads that have ended.
+        var unused = signals.continueWith(running);
+    }
+
+    @Override
+    public DatagramHandover handOver(Set<ListenAddress> served) {
+        return new DatagramHandover(running.proxy().handover().handOver(served));
+    }
+
+    @Override
+    public void replaced(Set<ListenAddress> served) {
+        running.proxy().handover().shareOnly(served);
+        signals.retire();
+    }
+
+    /** Replaces the load balancer by another one in the same process, which starts as a new process would. */
+    @Override
+    public void resume() {
+        LoadBalancer before = running;
+        before.proxy().handover().takeOver(Map.of());
+        String logged = "";
+        for (int attempt = 1; !signals.isOver(); attempt++) {
+            String fault;
+            try {
+                HandoverState handedOver = offer().copy(state);
+                succeed(before, before.startAgain(handedOver), handedOver);
+                return;
+            } catch (StartException e) {
+                fault = String.valueOf(e.getMessage());
+            } catch (IOException e) {
+                fault = IoErrorText.text(e);
+            } catch (RuntimeException | OutOfMemoryError e) {
+                // Nobody else would try again.
+                fault = e.toString();
+            }
+            if (!fault.equals(logged)) {
+                log.warn("{}; clients are served with the last routes, trying again", fault);
+                logged = fault;
+            }
+            LockSupport.parkNanos(RESUME_RETRY.after(attempt).toNanos());
+        }
+    }
+
+    /** @param next ended after a failure, because it has the ports that the next attempt needs */
+    private void succeed(LoadBalancer before, LoadBalancer next, HandoverState handedOver) {
+        boolean done = false;
+        try {
+            // Meanwhile clients are served with the last routes.
+            awaitReady(next, handedOver, GETTING_READY, signals::isOver);
+            awaitFirstChecks(next);
+            done = signals.continueWith(next);
+        } finally {
+            if (!done) {
+                next.close();
+            }
+        }
+        if (done) {
+            running = next;
+            next.proxy().handover().accept();
+            Set<ListenAddress> served = next.proxy().handover().shared();
+            next.proxy()
+                    .handover()
+                    .takeOver(
+                            copy(new DatagramHandover(before.proxy().handover().handOver(served)))
+                                    .ports());
+            before.proxy().handover().shareOnly(served);
+            retire(before, next);
+        }
+    }
+
+    private DatagramHandover copy(DatagramHandover datagrams) {
+        try {
+            return datagrams.copy(state);
+        } catch (IOException e) {
+            log.warn("UDP flows cannot be passed on, and begin anew: {}", IoErrorText.text(e));
+            return DatagramHandover.NONE;
+        }
+    }
+
+    /** Returns at once. */
+    private void retire(LoadBalancer before, LoadBalancer next) {
+        retiring = Worker.runOnce("retire", () -> {
+            before.drain();
+            before.close();
+            next.proxy().handover().shareOnly(Set.of());
+        });
+    }
+}

@@ -1,0 +1,116 @@
+package io.scrimplb.app.agent.announce;
+
+import io.scrimplb.app.files.FilesModule;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.config.ApplicationDirectory;
+import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.app.core.process.ManualWorker;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.seed.io.IpLiteral;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class OfferedApplicationsTest {
+
+    @TempDir
+    Path directory;
+
+    private final ManualWorker lookups = new ManualWorker();
+    private List<String> records = List.of();
+    private final LocalApplications local = new LocalApplications((from, to) -> false, true, Optional.empty(), new FilesModule());
+    private final OfferedApplications announcement = new OfferedApplications(
+            List.of("directory"), local, new HostLookups(this::lookUp, lookups), null, TunnelMode.ON);
+
+    @AfterEach
+    void close() {
+        local.close();
+    }
+
+    @Test
+    void aFileCannotNameThePortOfAnotherApplicationsDirectory() throws IOException {
+        int port = add("site", "\"files\": \"" + directory + "\"").get(0).applicationPort();
+
+        assertThat(add("thief", "\"application-port\": " + port))
+                .extracting(Application::name)
+                .containsExactly("site");
+        assertThat(announcement.problems())
+                .extracting(Problem::message)
+                .anyMatch(message -> message.contains("thief is skipped") && message.contains("port " + port));
+        assertThat(add("thief", "\"application-port\": 80")).hasSize(2);
+    }
+
+    private List<Application> add(String name, String target) throws IOException {
+        Files.writeString(
+                directory.resolve(name + ".scrimp.json"),
+                "{\"name\": \"%1$s\", \"domains\": \"%1$s.test\", %2$s}".formatted(name, target));
+        announcement.update(
+                "directory",
+                new ApplicationSource.Contents(
+                        new ApplicationDirectory(directory, List.of(directory), List.of())
+                                .read()
+                                .applications(),
+                        List.of()));
+        return announcement.current().applications();
+    }
+
+    private InetAddress[] lookUp(String host) throws UnknownHostException {
+        if (records.isEmpty()) {
+            throw new UnknownHostException(host);
+        }
+        return records.stream().map(text -> IpLiteral.parse(text).orElseThrow()).toArray(InetAddress[]::new);
+    }
+
+    private @Nullable String hostAfter(String... answer) {
+        records = List.of(answer);
+        lookups.advance(HostLookups.PAUSE);
+        return announcement.current().applications().get(0).host();
+    }
+
+    @Test
+    void aHostNameIsFollowedAndKeepsItsLastAddressWhileLookupsFail() throws IOException {
+        announcement.followHosts(() -> {});
+        assertThat(add("api", "\"address\": [\"nas.lan:80\", \"10.0.0.9:80\"]"))
+                .extracting(Application::identity)
+                .containsExactly("api/nas.lan:80", "api/10.0.0.9:80");
+
+        assertThat(hostAfter()).isNull();
+        assertThat(hostAfter("fd00::7", "10.0.0.7")).isEqualTo("10.0.0.7");
+        assertThat(hostAfter("10.0.0.8", "10.0.0.7")).isEqualTo("10.0.0.7");
+        assertThat(announcement.problems()).isEmpty();
+        assertThat(hostAfter()).isEqualTo("10.0.0.7");
+        assertThat(announcement.problems()).singleElement().asString().contains("nas.lan cannot be looked up");
+        assertThat(hostAfter("10.0.0.8")).isEqualTo("10.0.0.8");
+        assertThat(hostAfter("169.254.169.254")).isNull();
+    }
+
+    @Test
+    void eachSocketOfAnApplicationGetsAPort() throws IOException {
+        assertThat(add("api", "\"address\": [\"unix:%1$s/a\", \"unix:%1$s/b\"]".formatted(directory)))
+                .extracting(Application::applicationPort)
+                .hasSize(2)
+                .doesNotHaveDuplicates();
+    }
+
+    @Test
+    void severalFilesMayHaveEndpointsOfOneApplication() throws IOException {
+        Files.writeString(
+                directory.resolve("green.scrimp.yaml"), "{name: blog, domains: blog.test, port: 3001, version: 1.1.0}");
+
+        assertThat(add("blog", "\"port\": 3000"))
+                .extracting(Application::identity)
+                .containsExactly("blog/3000", "blog/3001");
+        assertThat(announcement.problems()).isEmpty();
+    }
+}

@@ -1,0 +1,182 @@
+package io.scrimplb.app.it;
+
+import static io.scrimplb.app.agent.containers.ScriptedEngine.container;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.agent.containers.ScriptedEngine;
+import io.scrimplb.app.main.backend.Backend;
+import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Part;
+import io.scrimplb.testing.RefusingAddress;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.FutureTask;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Endpoints with addresses of their own, from a file and from a scripted engine. All listen at the same port. */
+class ContainersIT {
+    static final String SECRET = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";
+
+    @RegisterExtension
+    final Rig rig = new Rig();
+
+    @TempDir
+    Path directory;
+
+    private Site site;
+    private Site.Balancer balancer;
+    private int listenPort;
+    private int port;
+
+    @BeforeEach
+    void startBalancer() throws IOException {
+        site = new Site(rig, directory);
+        balancer = site.balancer(config -> config.put("cluster-secret", SECRET)
+                .putObject("load-balancer-config")
+                .put("state-dir", state().toString()));
+        listenPort = Ports.listen();
+        port = RefusingAddress.portForLater();
+    }
+
+    /** Answers with its address, and with what the request says of its connection. */
+    private TestEndpoint endpoint(String host) throws IOException {
+        return rig.closing(TestEndpoint.at(
+                new InetSocketAddress(host, port),
+                (request, in, out) ->
+                        TestEndpoint.reply(out, host + " " + request.headers().getOrDefault("connection", "kept"))));
+    }
+
+    private Path state() {
+        return directory.resolve("state");
+    }
+
+    private void backend(Consumer<ObjectNode> settings, Optional<Path> state) throws Exception {
+        Path file = site.backendFile(
+                config -> settings.accept(config.put("cluster-secret", SECRET).putObject("backend-config")));
+        rig.closing(Backend.start(Site.load(file, Role.BACKEND), state));
+    }
+
+    private void awaitAnswers(String domain, String path, String... hosts) {
+        Waiting.until(domain + path + " is answered by " + List.of(hosts), () -> {
+            Set<String> seen = new HashSet<>();
+            for (int i = 0; i < 20; i++) {
+                seen.add(HttpClientConnection.get(listenPort, domain, path)
+                        .body()
+                        .split(" ", -1)[0]);
+            }
+            return seen.equals(Set.of(hosts));
+        });
+    }
+
+    @Test
+    @Tag(Part.SCENARIOS)
+    void theAddressesOfOneBackendAreServedInEveryWay() throws Exception {
+        endpoint("127.0.0.1");
+        endpoint("127.0.0.2");
+        for (String mode : List.of("on", "auto", "off")) {
+            backend(
+                    config -> config.put("tunnel", mode)
+                            .putArray("applications")
+                            .addObject()
+                            .put("name", mode)
+                            .put("domains", mode + ".test")
+                            .put("listen-port", listenPort)
+                            .putArray("address")
+                            .add("localhost:" + port)
+                            .add("127.0.0.2:" + port),
+                    Optional.empty());
+        }
+
+        for (String mode : List.of("auto", "off")) {
+            Waiting.until(
+                    mode + " is direct",
+                    () -> balancer.admin().endpoints(mode).equals(List.of("127.0.0.1:" + port, "127.0.0.2:" + port)));
+        }
+        for (String mode : List.of("on", "auto", "off")) {
+            awaitAnswers(mode + ".test", "/", "127.0.0.1", "127.0.0.2");
+        }
+        assertThat(awaitEndpoints("on", 2)).allMatch(address -> address.startsWith("[100:"));
+        assertThat(balancer.admin().status().toString()).contains("\"name\":\"localhost:" + port);
+    }
+
+    @Test
+    void containersComeAndGoBehindATunnel() throws Exception {
+        ScriptedEngine engine = rig.closing(new ScriptedEngine(directory));
+        engine.listen();
+        String[] web = {"scrimp.name=web", "scrimp.domains=a.test", "scrimp.listen-port=" + listenPort};
+        String[] admin = {"scrimp.paths=/admin", web[1], web[2], "scrimp.queue-timeout=1m"};
+        endpoint("127.0.0.1");
+        TestEndpoint second = endpoint("127.0.0.2");
+        endpoint("127.0.0.3");
+        endpoint("127.0.0.4");
+        engine.run(container("web-1", "127.0.0.1", port, web));
+        engine.run(container("admin", "127.0.0.3", port, admin));
+        backend(
+                config -> config.put("tunnel", "on").putObject("docker").put("socket", "unix:" + engine.socket()),
+                Optional.of(state()));
+        awaitAnswers("a.test", "/", "127.0.0.1");
+        awaitAnswers("a.test", "/admin", "127.0.0.3");
+        List<String> first = awaitEndpoints("web", 1);
+
+        engine.run(container("web-2", "127.0.0.2", port, web));
+        awaitAnswers("a.test", "/", "127.0.0.1", "127.0.0.2");
+        assertThat(awaitEndpoints("web", 2)).containsAll(first);
+
+        // It has got its signal, and the engine has not said so yet. No POST has a kept connection to lose.
+        second.close();
+        for (int i = 0; i < 10; i++) {
+            assertThat(post("/")).endsWith("127.0.0.1 close");
+        }
+
+        engine.run(container("typo", "127.0.0.4", port, "scrimp.domians=b.test"));
+        engine.destroy("admin");
+        assertThat(awaitEndpoints("admin", 0)).isEmpty();
+        FutureTask<String> waiting = new FutureTask<>(() -> post("/admin"));
+        new Thread(waiting, "client").start();
+        Waiting.until(
+                "the request waits",
+                () -> waiting.isDone() || balancer.admin().status().toString().contains("\"waiting\":1"));
+        engine.run(container("admin-next", "127.0.0.4", port, admin));
+        assertThat(waiting.get()).endsWith("127.0.0.4 close");
+
+        Waiting.until(
+                "the load balancer knows of the label",
+                () -> balancer.admin().status().path("problems").toString().contains("scrimp.domians"));
+        Scrimp status = rig.scrimp("status")
+                .environment("STATE_DIRECTORY", state().toString())
+                .run();
+        assertThat(status.stdout()).anyMatch(line -> line.contains("container typo scrimp.domians: unknown key"));
+    }
+
+    /** The status changes after the routes, so an answer may have been quicker. */
+    private List<String> awaitEndpoints(String application, int count) throws IOException {
+        Waiting.until(
+                application + " has " + count + " endpoints",
+                () -> balancer.admin().endpoints(application).size() == count);
+        return balancer.admin().endpoints(application);
+    }
+
+    private String post(String path) throws IOException {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), listenPort)) {
+            socket.getOutputStream()
+                    .write(("POST " + path
+                                    + " HTTP/1.1\r\nHost: a.test\r\nConnection: close\r\nContent-Length: 0\r\n\r\n")
+                            .getBytes(UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), UTF_8);
+        }
+    }
+}

@@ -1,0 +1,100 @@
+package io.scrimplb.app.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
+import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.membership.Role;
+import io.scrimplb.testing.LocalHttp;
+import io.scrimplb.testing.Part;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code scrimp orchestrator} beside a load balancer that has no orchestrator, and a bad certificate. */
+@Tag(Part.SCENARIOS)
+class OrchestratorAloneIT {
+    private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+
+    @RegisterExtension
+    final Rig rig = new Rig();
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void itChecksEndpointsAndCertificatesAndHasMetricsButOpensNoPortForClients() throws Exception {
+        int clusterPort = Ports.any();
+        int https = Ports.listen();
+        startLoadBalancer(clusterPort, https);
+        AtomicInteger checks = new AtomicInteger();
+        LocalHttp endpoint = rig.closing(
+                new LocalHttp(exchange -> LocalHttp.text(exchange, 200, "check " + checks.incrementAndGet())));
+        int listen = Ports.listen();
+        Admin admin = new Admin(Ports.any());
+        Path file = Files.writeString(directory.resolve("orchestrator.json"), """
+                {"bind-address": "127.0.0.1", "port": %d, "admin-address": "127.0.0.1:%d",
+                 "load-balancer-config": {"allowed-listen-ports": [%d],
+                   "static-backends": [{"name": "blog", "addresses": ["127.0.0.1:%d"], "domains": ["blog.test"],
+                                        "listen-port": %d, "health": {"path": "/"}}],
+                   "orchestrator": {"min": 2, "max": 3, "sustain": "1s", "cool-down": "1s", "dry-run": true}}}
+                """.formatted(
+                Ports.any(), admin.port(), listen, URI.create(endpoint.url()).getPort(), listen));
+        Scrimp orchestrator = rig.scrimp("orchestrator", "-c", file.toString(), "--join", "127.0.0.1:" + clusterPort)
+                .start();
+        orchestrator.awaitLog("is the master");
+
+        Waiting.until(
+                "the certificate is an event",
+                () -> admin.get("/api/v1/events").body().contains("shop.test:" + https + " expires at"));
+        assertThat(admin.status().path("problems").toString())
+                .contains("shop.test:" + https + " expires at", "other.test:" + https + " is for other names")
+                .doesNotContain("good.test");
+
+        orchestrator.awaitLog("there are 1, and min is 2");
+        Waiting.until("the metrics show the decision", () -> {
+            String metrics = admin.get("/metrics").body();
+            return metrics.contains("scrimp_orchestrator_master 1")
+                    && metrics.matches("(?s).*\nscrimp_orchestrator_term [1-9].*")
+                    && metrics.contains("machines_present{group=\"load balancers\"} 1")
+                    && metrics.contains("machines_wanted{group=\"load balancers\"} 2")
+                    && metrics.matches("(?s).*decisions_total\\{event=\"scaling-dry-run\"} [1-9].*");
+        });
+
+        Waiting.until("it checks the endpoint", () -> checks.get() > 0);
+        assertThat(admin.get("/readyz").status()).isEqualTo(200);
+        assertThat(admin.status().path("listeners")).isEmpty();
+        assertThatThrownBy(() -> new Socket(LOOPBACK, listen).close()).isInstanceOf(ConnectException.class);
+    }
+
+    private void startLoadBalancer(int clusterPort, int https) throws Exception {
+        TestCertificateAuthority authority = TestCertificateAuthority.root("test");
+        authority.issue("good.test").write(directory.resolve("good.pem"), directory.resolve("good.key"));
+        authority
+                .issueFor(Duration.ofDays(2), "shop.test")
+                .write(directory.resolve("shop.pem"), directory.resolve("shop.key"));
+        Path file = Files.writeString(directory.resolve("lb.json"), """
+                {"bind-address": "127.0.0.1", "port": %1$d, "admin-address": "off",
+                 "provider": "manual", "provider-config": {"addresses": ["127.0.0.1:%1$d"]},
+                 "load-balancer-config": {"state-dir": "%2$s/lb",
+                   "certificates": [{"chain": "%2$s/good.pem", "key": "%2$s/good.key"},
+                                    {"chain": "%2$s/shop.pem", "key": "%2$s/shop.key"}],
+                   "static-backends": [{"name": "shop", "addresses": ["127.0.0.1:%3$d"],
+                                        "domains": ["good.test", "shop.test", "other.test"]}]}}
+                """.formatted(
+                clusterPort, directory, rig.closing(TestEndpoint.named("shop")).port()));
+        rig.closing(LoadBalancer.start(
+                Site.load(file, Role.LOAD_BALANCER), new ListenDefaults(LOOPBACK, Ports.listen(), https)));
+    }
+}

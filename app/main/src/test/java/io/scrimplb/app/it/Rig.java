@@ -1,0 +1,313 @@
+package io.scrimplb.app.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
+
+import io.scrimplb.app.core.process.jvm.MemoryPlan;
+import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Patience;
+import io.scrimplb.testing.Prerequisite;
+import io.scrimplb.testing.TestSize;
+import java.io.File;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.function.Executable;
+
+/**
+ * Starts what a test needs and ends all of it after the test, whatever came of it. When a test failed it prints what the
+ * processes said; when it passed it makes sure that none of them printed a stack trace.
+ */
+final class Rig implements AfterEachCallback {
+    /** As small as an operator would make it, and quick to start. */
+    static final List<String> SMALL_JVM = List.of(
+            "-Xmx64m",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:-UsePerfData",
+            "-Dscrimp.warm-up.limit-millis=0");
+
+    /** For {@link #smallJvmWith}: a load balancer warms up, as it does by default. */
+    static final String WARM_UP = "-Dscrimp.warm-up.limit-millis=1000";
+
+    /** Without this the processes of a build that was started with nohup, or with & in a script, ignore HUP or INT. */
+    private static final List<String> DEFAULT_SIGNALS = whereItRuns("env", "--default-signal=HUP,INT");
+
+    private final Deque<AutoCloseable> started = new ArrayDeque<>();
+    private final List<Scrimp> processes = new ArrayList<>();
+    private @Nullable Path state;
+
+    /** One command line of the product, not started yet. */
+    final class Launch {
+        private final List<String> arguments;
+        private List<String> prefix = List.of();
+        private List<String> jvm = SMALL_JVM;
+        private Path java = thisJava();
+        private Path directory = Path.of(".");
+        private final Map<String, String> environment = new HashMap<>();
+
+        private Launch(List<String> arguments) {
+            this.arguments = arguments;
+        }
+
+        Launch jvm(String... options) {
+            jvm = List.of(options);
+            return this;
+        }
+
+        Launch java(Path executable) {
+            java = executable;
+            return this;
+        }
+
+        /** A command that runs the product, such as {@code ip netns exec NAME}. */
+        Launch under(List<String> command) {
+            prefix = command;
+            return this;
+        }
+
+        Launch environment(String name, String value) {
+            environment.put(name, value);
+            return this;
+        }
+
+        /** Its wall clock is wrong by so much; negative for one that is behind. Timers keep their pace. */
+        Launch clockAhead(Duration offset) {
+            // The program would stand between signals and the process, so only its library is used.
+            find("faketime", "faketime");
+            return environment("LD_PRELOAD", "/usr/$LIB/faketime/libfaketimeMT.so.1")
+                    .environment("FAKETIME", "%+d".formatted(offset.toSeconds()))
+                    .environment("FAKETIME_DONT_FAKE_MONOTONIC", "1")
+                    .environment("FAKETIME_FORCE_MONOTONIC_FIX", "0");
+        }
+
+        /** Where it is started; a file of the usual name there would be read. */
+        Launch in(Path workingDirectory) {
+            directory = workingDirectory;
+            return this;
+        }
+
+        Scrimp start() throws IOException {
+            List<String> command = new ArrayList<>(prefix);
+            command.add(java.toString());
+            command.addAll(jvm);
+            if (jvm.containsAll(SMALL_JVM) && java.equals(thisJava())) {
+                command.addAll(ClassArchive.OPTIONS);
+            }
+            command.addAll(List.of("-jar", jar().toString()));
+            command.addAll(arguments);
+            return launch(String.join(" ", arguments), command, directory, environment);
+        }
+
+        /** For a command that ends by itself. */
+        Scrimp run() throws IOException, InterruptedException {
+            Scrimp process = start();
+            process.awaitExit();
+            return process;
+        }
+    }
+
+    /** {@link #SMALL_JVM} and more options, of which the later one counts. Such a process also gets the {@link ClassArchive}. */
+    static String[] smallJvmWith(String... options) {
+        return Stream.concat(SMALL_JVM.stream(), Stream.of(options)).toArray(String[]::new);
+    }
+
+    /**
+     * What {@code jvm-options} prints, and the {@link ClassArchive}.
+     *
+     * @param memory limit for the whole process, bytes
+     */
+    static String[] operatorsJvm(Role role, OptionalLong memory) {
+        return Stream.concat(MemoryPlan.of(role, memory, 0).options().stream(), ClassArchive.OPTIONS.stream())
+                .toArray(String[]::new);
+    }
+
+    Launch scrimp(String... arguments) {
+        return new Launch(List.of(arguments));
+    }
+
+    /** Applications, {@code NAME=PORT} each, in a process of their own on a host; waits until they answer. */
+    Scrimp applications(Fabric fabric, String host, String... applications) throws IOException {
+        return applications(ApplicationHost.class, fabric, host, applications);
+    }
+
+    /** As the other one. @param main starts them; it prints "all answer" */
+    Scrimp applications(Class<?> main, Fabric fabric, String host, String... applications) throws IOException {
+        Scrimp process = main(main, fabric, host, applications);
+        process.awaitStdout(line -> line.equals("all answer"), "that all answer");
+        return process;
+    }
+
+    /** {@link Visitors} of two load balancers, on the host "client"; waits until all are served. */
+    Scrimp visitors(Fabric fabric, String one, String other) throws IOException {
+        String periodMillis = "" + TestSize.of(75, 25);
+        Scrimp process = main(Visitors.class, fabric, "client", periodMillis, one, other);
+        process.awaitStdout(line -> line.equals("all are there"), "that all are there");
+        return process;
+    }
+
+    /** A main class of these tests that needs only the JDK, on a host. */
+    Scrimp main(Class<?> main, Fabric fabric, String host, String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(fabric.on(host));
+        command.addAll(List.of(
+                thisJava().toString(), "-Xmx16m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"));
+        command.add("-Dscrimp.test.full=" + Boolean.getBoolean("scrimp.test.full"));
+        command.addAll(
+                List.of("-cp", classPathOf(main) + File.pathSeparator + classPathOf(Patience.class), main.getName()));
+        command.addAll(List.of(arguments));
+        return launch(main.getSimpleName() + " on " + host, command, Path.of("."), Map.of());
+    }
+
+    /** A main class of these tests that runs on the jar's classes. */
+    Scrimp main(Class<?> main, String... jvm) throws IOException {
+        List<String> command = new ArrayList<>(List.of(thisJava().toString()));
+        command.addAll(List.of(jvm));
+        command.addAll(List.of("-cp", jar() + File.pathSeparator + classPathOf(main), main.getName()));
+        return launch(main.getSimpleName(), command, Path.of("."), Map.of());
+    }
+
+    private static Path classPathOf(Class<?> type) {
+        return Path.of(URI.create(
+                type.getProtectionDomain().getCodeSource().getLocation().toString()));
+    }
+
+    /** A program from a Debian package; without it the test is skipped, but never in a build that counts. */
+    Scrimp installed(
+            String program, String debianPackage, Path directory, Map<String, String> environment, String... arguments)
+            throws IOException {
+        List<String> command =
+                new ArrayList<>(List.of(find(program, debianPackage).toString()));
+        command.addAll(List.of(arguments));
+        return launch(program + " " + String.join(" ", arguments), command, directory, environment);
+    }
+
+    /** A program that is not on the path. */
+    Scrimp program(Path file, String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(List.of(file.toString()));
+        command.addAll(List.of(arguments));
+        return launch(String.valueOf(file.getFileName()), command, Path.of("."), Map.of());
+    }
+
+    /** Where a program is; without it the test is skipped, but never in a build that counts. */
+    static Path find(String program, String debianPackage) {
+        // Servers are in sbin, which is not in everybody's path.
+        String path = System.getenv().getOrDefault("PATH", "") + File.pathSeparator + "/usr/sbin";
+        for (String directory : path.split(File.pathSeparator)) {
+            Path file = Path.of(directory, program);
+            if (Files.isExecutable(file)) {
+                return file;
+            }
+        }
+        String reason = program + " is missing: apt-get install " + debianPackage;
+        return Prerequisite.missing(reason);
+    }
+
+    private Scrimp launch(String name, List<String> command, Path directory, Map<String, String> environment)
+            throws IOException {
+        List<String> whole = new ArrayList<>(DEFAULT_SIGNALS);
+        whole.addAll(command);
+        ProcessBuilder builder = new ProcessBuilder(whole).directory(directory.toFile());
+        // A developer's environment must not configure what is tested.
+        builder.environment()
+                .keySet()
+                .removeIf(key ->
+                        key.startsWith("SCRIMP_") || key.endsWith("JAVA_OPTIONS") || key.equals("JAVA_TOOL_OPTIONS"));
+        if (state == null) {
+            state = Files.createTempDirectory(Path.of("target"), "state").toAbsolutePath();
+        }
+        // What one process remembers must not reach another one.
+        builder.environment()
+                .put("STATE_DIRECTORY", state.resolve("" + processes.size()).toString());
+        builder.environment().putAll(environment);
+        Scrimp process = closing(new Scrimp(name, builder.start()));
+        processes.add(process);
+        return process;
+    }
+
+    /** The command, which runs another one; empty where its program is too old or missing. */
+    private static List<String> whereItRuns(String... command) {
+        List<String> trial = new ArrayList<>(List.of(command));
+        trial.add("true");
+        try {
+            int exit = new ProcessBuilder(trial)
+                    .redirectErrorStream(true)
+                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                    .start()
+                    .waitFor();
+            return exit == 0 ? List.of(command) : List.of();
+        } catch (IOException e) {
+            return List.of();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return List.of();
+        }
+    }
+
+    /** Closed after the test; the last one first. */
+    <T extends AutoCloseable> T closing(T resource) {
+        started.push(resource);
+        return resource;
+    }
+
+    static Path thisJava() {
+        return Path.of(System.getProperty("java.home"), "bin", "java");
+    }
+
+    /** The jar as the build made it. */
+    static Path jar() {
+        Path jar = Path.of(System.getProperty("scrimp.jar", "target/scrimp-proxy.jar"))
+                .toAbsolutePath();
+        assertThat(Files.isRegularFile(jar))
+                .as("%s is built; run these tests by 'mvn verify'", jar)
+                .isTrue();
+        return jar;
+    }
+
+    @Override
+    public void afterEach(ExtensionContext context) throws Exception {
+        boolean failed = context.getExecutionException().isPresent();
+        if (failed) {
+            System.out.println("What the processes of " + context.getDisplayName() + " said:");
+            processes.forEach(process -> System.out.println(process.report()));
+        }
+        // All of them, even if one fails: what runs on would disturb the test that gets its ports.
+        assertAll("closing", started.stream().map(resource -> (Executable) resource::close));
+        Ports.release();
+        List<String> traces = new ArrayList<>();
+        for (Scrimp process : processes) {
+            if (!process.stackTraceLines().isEmpty()) {
+                traces.add(process.report());
+            }
+        }
+        if (!failed) {
+            assertThat(traces).as("processes that printed a stack trace").isEmpty();
+        }
+        started.clear();
+        processes.clear();
+    }
+
+    /** How long a JVM takes to do next to nothing with the jar: the median of some runs. */
+    Duration jvmStart() throws IOException, InterruptedException {
+        List<Duration> runs = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            long start = System.nanoTime();
+            Scrimp version = scrimp("--version").run();
+            runs.add(Figures.since(start));
+            assertThat(version.awaitExit()).isZero();
+        }
+        return Figures.median(runs);
+    }
+}

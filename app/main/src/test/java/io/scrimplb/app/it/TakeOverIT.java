@@ -1,0 +1,155 @@
+package io.scrimplb.app.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.app.core.process.Promised;
+import io.scrimplb.testing.Part;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * This version starts on the state directories that earlier ones have left; {@code compatibility/record} says what is in them. The
+ * processes get the ports of the recording in a network of their own, and its time, so that nothing in a sample ever expires.
+ */
+@Tag(Part.NETWORK)
+class TakeOverIT {
+    private static final String HOST = "sample";
+    private static final String API = "http://127.0.0.1:41494/api/v1/";
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    @RegisterExtension
+    final Rig rig = new Rig();
+
+    @TempDir
+    Path directory;
+
+    private Fabric fabric;
+
+    static List<Path> states() throws IOException {
+        return Promised.samples("state.zip");
+    }
+
+    @ParameterizedTest
+    @MethodSource("states")
+    void everythingIsThereAfterAnUpgrade(Path state) throws Exception {
+        Rig.find("curl", "curl");
+        fabric = rig.closing(Fabric.createOrSkip());
+        fabric.host(HOST, 1);
+        unpack(state);
+        String account = account();
+        rig.applications(fabric, HOST, "first=41001", "second=41002");
+        Scrimp balancer = start("lb");
+        Scrimp backend = start("backend");
+        balancer.awaitLog("load balancer ready");
+        backend.awaitLog("joined the cluster");
+
+        Waiting.until(
+                "the backend is back",
+                () -> api("status").path("members").findValuesAsText("state").contains("confirmed"));
+        Waiting.until(
+                "the version that was not rolled back serves",
+                () -> visit("shop").contains("first"));
+        Waiting.until(
+                "the other one is rolled back",
+                () -> api("applications").findValuesAsText("state").contains("rolled-back"));
+        assertThat(visit("old")).as("the filter of a document").endsWith("403");
+        assertThat(api("config/static-backends/old").path("balance").asText()).isEqualTo("sticky");
+        assertThat(api("config/applications/old/revisions").path("revisions")).hasSize(2);
+        // The authority does not run.
+        assertThat(curl("-v", "--stderr", "-", "--connect-to", "::127.0.0.1:", "https://shop.example.com:41443/"))
+                .contains("issuer: CN=Pebble");
+        assertThat(account()).isEqualTo(account);
+        assertWhatCommandsHaveStored();
+        assertThat(balancer.report() + backend.report()).doesNotContain("damaged", "cannot be read");
+    }
+
+    private void assertWhatCommandsHaveStored() throws Exception {
+        Waiting.until(
+                "the added application is where it was deployed",
+                () -> visit("blog").contains("second"));
+        Waiting.until(
+                "the backend's added application is served", () -> visit("wiki").contains("first"));
+        assertThat(api("machines").findValuesAsText("name")).contains("web1");
+        assertThat(api("applications").findValuesAsText("name"))
+                .as("a tenant's")
+                .contains("shop@shop.example.com:41443");
+        assertThat(api("bans").findValuesAsText("address")).containsExactly("203.0.113.7");
+        assertThat(withToken("kept")).endsWith("200");
+        assertThat(withToken("revoked")).endsWith("401");
+        assertThat(api("events").findValuesAsText("kind")).contains("configuration-changed");
+        assertThat(api("usage?application=blog").findValues("requests").stream()
+                        .mapToLong(JsonNode::asLong)
+                        .sum())
+                .isGreaterThanOrEqualTo(5);
+    }
+
+    private void unpack(Path state) throws IOException {
+        var onlyOwner = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
+        try (ZipFile zip = new ZipFile(state.toFile())) {
+            for (ZipEntry entry : zip.stream().toList()) {
+                Path file = directory.resolve(entry.getName());
+                Files.createDirectories(file.getParent(), onlyOwner);
+                Files.copy(zip.getInputStream(entry), file);
+                Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+            }
+        }
+        Path file = directory.resolve("lb.json");
+        Files.writeString(file, Files.readString(file).replace("/srv", directory.toString()));
+    }
+
+    private Scrimp start(String role) throws IOException {
+        Instant recorded =
+                Instant.parse(Files.readString(directory.resolve("time")).strip());
+        return rig.scrimp(role, "-c", directory.resolve(role + ".json").toString())
+                .under(fabric.on(HOST))
+                .environment("STATE_DIRECTORY", directory.resolve(role).toString())
+                .clockAhead(Duration.between(Instant.now(), recorded.plusSeconds(60)))
+                .start();
+    }
+
+    private String account() throws IOException {
+        try (Stream<Path> authorities = Files.list(directory.resolve("lb/acme"))) {
+            List<Path> accounts = authorities
+                    .map(one -> one.resolve("account.json"))
+                    .filter(Files::exists)
+                    .toList();
+            assertThat(accounts).hasSize(1);
+            return Files.readString(accounts.get(0));
+        }
+    }
+
+    private JsonNode api(String path) throws Exception {
+        return JSON.readTree(curl("-f", API + path));
+    }
+
+    private String visit(String name) throws Exception {
+        return curl("-w", "%{http_code}", "--connect-to", "::127.0.0.1:", "https://" + name + ".example.com:41443/");
+    }
+
+    private String withToken(String name) throws Exception {
+        String token = Files.readString(directory.resolve(name + ".token")).strip();
+        return curl("-w", "%{http_code}", "--oauth2-bearer", token, API + "routes");
+    }
+
+    /** What curl prints, also if it fails. */
+    private String curl(String... arguments) throws Exception {
+        Stream<String> command = Stream.of("sh", "-c", "curl -sk -m 60 --noproxy '*' \"$@\" || true", "sh");
+        return fabric.output(HOST, Stream.concat(command, Stream.of(arguments)).toArray(String[]::new))
+                .strip();
+    }
+}

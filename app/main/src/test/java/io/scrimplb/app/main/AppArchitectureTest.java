@@ -1,0 +1,86 @@
+package io.scrimplb.app.main;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.testing.PackageTable;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/** The packages of the modules of {@code app}. Maven keeps the modules apart; this test orders the packages within them. */
+final class AppArchitectureTest {
+    private static final PackageTable PACKAGES = new PackageTable(
+            "io.scrimplb.app","model.schema","model.application","core.metrics","core.process","core.certificates","core.process.jvm","core.process.program","core.process.state","core.config","core.admin","core.cli","core.cluster","core.dnsprovider","core.feature","core.peers","core.process.handover","core.process.watchdog","core.store","core.store.credentials","core.api","core.store.embedded","routing.local.server","routing.local","routing.rollout","routing.registry","routing.condition","routing.control","routing","routing.health","routing.lease","routing.rollout.service","routing.status","routing.api","routing.traffic","routing.problems","routing.tunnel","routing.balancer","agent.containers.engine","agent.containers","agent.deploy","agent.announce","agent.api","agent.cli","agent","acme.order","acme","access.abuse","access.auth.oidc","access.auth","access.api","access.cli","access","files.server","files","monitoring.accesslog","monitoring.alert","monitoring.console","monitoring.metrics","monitoring.report","monitoring.doctor","monitoring.api","monitoring.cli","monitoring","fleet.config","fleet.database","fleet.dns","fleet.orchestrator.actuator","fleet.orchestrator.context","fleet.orchestrator.scaling","fleet.orchestrator","fleet.postgresql","fleet.cli","fleet.tree","fleet.vip","fleet","main","main.backend","main.balancer","main.demo","main.warmup","main.runtime","main.cli");
+
+    @Test
+    void everyRequestGoesThroughTheBoundedClient() {
+        PackageTable.checkHttpClients(PACKAGES.classes());
+    }
+
+    @Test
+    void packagesDependOnlyOnThoseBeforeThem() {
+        PACKAGES.check();
+    }
+
+    /** Besides the workers: the control thread, the watchdog, the access log, the admin pools and a shutdown hook. */
+    @Test
+    void backgroundWorkRunsOnWorkers() {
+        assertThat(
+                        usersOf(
+                                "java.lang.Thread.<init>.*|java.util.Timer\\..*|java.util.concurrent.(Executors\\.|ForkJoinPool\\.|\\w*ThreadPoolExecutor.<init>|ThreadFactory\\.).*"
+                                        + "|java.util.concurrent.CompletableFuture.(delayedExecutor|\\w+Async(?!.*Executor)).*"))
+                .containsExactlyInAnyOrder(
+                        "ThreadWorker",
+                        "ControlLoop",
+                        "Watchdog",
+                        "ProcessControl",
+                        "QueuedAccessLog",
+                        "AdminServer",
+                        "ResourceWorkers",
+                        "Terminal");
+    }
+
+    /** MovingMembership is itself a membership, which passes each call on. */
+    @Test
+    void onlyPeersExchangesMessagesWithOtherLoadBalancers() {
+        assertThat(usersOf(".*(Membership|MessageSender)\\.send\\(.*"))
+                .containsExactlyInAnyOrder("Peers", "MovingMembership");
+        assertThat(PACKAGES.classes().stream()
+                        .filter(type -> type.isAssignableTo(MembershipEvents.class))
+                        .filter(type -> type.tryGetMethod("received", Member.class, String.class, String.class)
+                                .isPresent())
+                        .map(JavaClass::getSimpleName))
+                .containsExactly("Peers");
+    }
+
+    /** The classes that call or refer to a method or constructor whose full name matches. */
+    private static Set<String> usersOf(String regex) {
+        Predicate<String> matches = Pattern.compile(regex).asMatchPredicate();
+        return PACKAGES.classes().stream()
+                .filter(type -> type.getCodeUnitAccessesFromSelf().stream()
+                        .anyMatch(access -> matches.test(access.getTarget().getFullName())))
+                .map(type -> type.getName().replaceAll(".*\\.|\\$.*", ""))
+                .collect(Collectors.toSet());
+    }
+
+    @Test
+    void onlyServersAndTheHandoverUseNettyAndNobodyUsesJGroups() {
+        PACKAGES.checkUsers(
+                "io.netty..",
+                "core.admin",
+                "routing.tunnel",
+                "fleet.dns",
+                "core.process.handover",
+                "routing.local.server",
+                "files.server",
+                "routing.local",
+                "agent.containers.engine");
+        PACKAGES.checkUsers("org.xbill..", "fleet.dns", "core.dnsprovider");
+        PACKAGES.checkUsers("org.jgroups..");
+    }
+}

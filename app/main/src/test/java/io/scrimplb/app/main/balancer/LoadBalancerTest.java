@@ -1,0 +1,91 @@
+package io.scrimplb.app.main.balancer;
+
+import io.scrimplb.app.main.ScrimpModules;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.scrimplb.app.core.config.ConfigLoader;
+import io.scrimplb.app.core.config.LoadRequest;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.membership.Role;
+import io.scrimplb.testing.RefusingAddress;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class LoadBalancerTest {
+    private static final InetAddress HERE = InetAddress.getLoopbackAddress();
+
+    @TempDir
+    Path directory;
+
+    private final Set<Thread> before = Thread.getAllStackTraces().keySet();
+    private final Map<String, Integer> ports = Map.of(
+            "admin",
+            RefusingAddress.portForLater(),
+            "cluster",
+            RefusingAddress.portForLater(),
+            "dns",
+            RefusingAddress.portForLater());
+
+    private LoadBalancer start() throws Exception {
+        Path file = Files.writeString(directory.resolve("lb.json"), """
+                {"bind-address": "127.0.0.1", "port": %d, "admin-address": "127.0.0.1:%d",
+                 "load-balancer-config": {"state-dir": "%s",
+                   "dns": {"zone": "lb.test", "address": "127.0.0.1:%d", "name-servers": ["ns.test"]}}}""".formatted(
+                        ports.get("cluster"), ports.get("admin"), directory.resolve("state"), ports.get("dns")));
+        LoadedConfig config = new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of())
+                .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE));
+        return LoadBalancer.start(config, new ListenDefaults(HERE, 0, 0));
+    }
+
+    private void assertNoThreadIsLeft() {
+        await().untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet())
+                .filteredOn(thread -> !before.contains(thread))
+                .noneMatch(thread -> thread.getName().startsWith("scrimp-")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"admin", "cluster", "dns"})
+    void aFailedStartLeavesNothingRunning(String taken) throws Exception {
+        try (ServerSocket other = new ServerSocket(ports.get(taken), 1, HERE);
+                DatagramSocket udp = new DatagramSocket(ports.get(taken), HERE)) {
+            assertThatThrownBy(this::start).isInstanceOf(StartException.class);
+        }
+
+        assertNoThreadIsLeft();
+        start().close();
+        assertNoThreadIsLeft();
+    }
+
+    @Test
+    void afterTheReleaseOnlyThePortsForClientsAreOpen() throws Exception {
+        try (LoadBalancer balancer = start()) {
+            await().until(() -> balancer.notReady().isEmpty());
+
+            balancer.release();
+
+            new ServerSocket(ports.get("admin"), 1, HERE).close();
+            new ServerSocket(ports.get("cluster"), 1, HERE).close();
+            new Socket(HERE, ports.get("dns")).close();
+            new Socket(HERE, balancer.listeners().get("0").getPort()).close();
+        }
+        assertNoThreadIsLeft();
+    }
+}

@@ -1,0 +1,495 @@
+package io.scrimplb.app.main.cli;
+
+import io.scrimplb.app.core.cli.AdminClient;
+
+import io.scrimplb.app.main.ScrimpModules;
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpServer;
+import io.scrimplb.app.agent.api.LocalApplicationResources;
+import io.scrimplb.app.core.config.ApplicationFlag;
+import io.scrimplb.app.core.config.ConfigException;
+import io.scrimplb.app.core.config.ConfigLoader;
+import io.scrimplb.app.core.config.LoadRequest;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.ApiToken;
+import io.scrimplb.app.core.admin.ApiTokenKey;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.registry.RegistryStatus;
+import io.scrimplb.app.main.backend.Backend;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
+import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.testing.RefusingAddress;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code scrimp add}, {@code remove} and {@code reload}, with a load balancer and a backend in this JVM. */
+class ApplicationCommandsTest {
+    private static final String TOKEN = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";
+
+    @TempDir
+    Path directory;
+
+    private final Deque<AutoCloseable> running = new ArrayDeque<>();
+    private final int port = RefusingAddress.portForLater();
+    private List<ApplicationFlag> flags = List.of();
+    private Path file;
+    private Path apps;
+    private LoadBalancer balancer;
+    private int site;
+    private int wiki;
+
+    @BeforeEach
+    void start() throws Exception {
+        site = application("site");
+        wiki = application("wiki");
+        file = directory.resolve("lb.yaml");
+        apps = Files.createDirectory(directory.resolve("apps.d"));
+        configure("");
+        startBalancer();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        while (!running.isEmpty()) {
+            running.pop().close();
+        }
+    }
+
+    /** Such a token may change the cluster, but does not show that its holder owns the machine. */
+    private AdminClient restartAndAskWithAnOperatorsToken() throws Exception {
+        ClusterSecret secret = ClusterSecret.generate();
+        balancer.close();
+        configure("cluster-secret: " + secret.reveal());
+        startBalancer();
+        String token = ApiTokenKey.of(secret)
+                .sign(new ApiToken(
+                        "alice", Access.OPERATE, Claims.UNLIMITED, Instant.now().plusSeconds(3_600)));
+        return AdminClient.named(
+                new HostPort("127.0.0.1", balancer.adminAddress().orElseThrow().getPort()), Optional.of(token));
+    }
+
+    private void configure(String more) throws IOException {
+        Files.writeString(file, """
+                bind-address: 127.0.0.1
+                port: 0
+                admin-address: 127.0.0.1:0
+                load-balancer-config: {state-dir: %s, allowed-listen-ports: [%d]}
+                backend-config:
+                  application-config-dir: %s
+                  applications:
+                    - {name: site, port: %d, domains: a.test}
+                %s""".formatted(directory.resolve("state"), port, apps, site, more));
+    }
+
+    private void startBalancer() throws Exception {
+        balancer = LoadBalancer.start(
+                load(file, Role.LOAD_BALANCER), new ListenDefaults(InetAddress.getLoopbackAddress(), port, 0));
+        running.push(balancer);
+        await().until(() -> balancer.notReady().isEmpty());
+    }
+
+    private Backend backend(String settings) throws Exception {
+        Files.writeString(directory.resolve("backend.yaml"), """
+                {bind-address: 127.0.0.1, port: 0, admin-address: "127.0.0.1:0", admin-token: %s, provider: manual,
+                 provider-config: {addresses: "127.0.0.1:%d"}, backend-config: {%s}}""".formatted(
+                        TOKEN, balancer.clusterAddress().getPort(), settings));
+        Backend backend = Backend.start(
+                load(directory.resolve("backend.yaml"), Role.BACKEND), Optional.of(directory.resolve("backend")));
+        running.push(backend);
+        return backend;
+    }
+
+    @Test
+    void anAddedApplicationIsServedAtOnceAndAfterARestartUntilItIsRemoved() throws Exception {
+        String url = "http://a.test:" + port + "/wiki";
+        assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki"))
+                .isEqualTo("0 wiki is served at " + url + "\nnote: site loses " + url + " to wiki");
+        assertThat(get("/wiki")).isEqualTo("wiki");
+        assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 ");
+
+        balancer.close();
+        startBalancer();
+        assertThat(get("/wiki")).isEqualTo("wiki");
+
+        assertThat(scrimp("remove", "wiki")).isEqualTo("0 removed wiki\nnote: wiki loses " + url + " to site");
+        await().until(() -> get("/wiki").equals("site"));
+        // The status changes after the routes.
+        await().until(() -> balancer.status().registry().applications().size() == 1);
+        assertThat(balancer.status().registry().members()).hasSize(1);
+        assertThat(scrimp("remove", "wiki")).startsWith("1 ").contains("has no application wiki");
+    }
+
+    @Test
+    void anApplicationIsReplacedOnlyOnPurposeAndAProtectedPathIsNotOpenedUnasked() throws Exception {
+        assertThat(scrimp("add", "wiki=" + wiki + ",b.test"))
+                .isEqualTo("0 wiki is served at http://b.test:" + port + "/");
+        assertThat(scrimp("add", "wiki=" + wiki + ",a.test/admin"))
+                .startsWith("1 ")
+                .contains(
+                        "it replaces wiki=" + wiki + ",b.test",
+                        "wiki is no longer served at http://b.test:",
+                        "site loses");
+        assertThat(scrimp("add", "--yes", "wiki=" + wiki + ",a.test/admin")).startsWith("0 ");
+        assertThat(get("/admin")).isEqualTo("wiki");
+
+        AdminClient admin = AdminClient.named(
+                new HostPort("127.0.0.1", balancer.adminAddress().orElseThrow().getPort()), Optional.empty());
+        assertThat(admin.get(LocalApplicationResources.PATH, PATIENCE).json().findValuesAsText("application"))
+                .containsExactly("wiki=" + wiki + ",a.test/admin");
+        assertThat(admin.patch(
+                                "/api/v1/config/applications/wiki",
+                                "{\"filters\": [{\"allow\": \"192.0.2.0/24\"}]}",
+                                PATIENCE)
+                        .ok())
+                .isTrue();
+        await().until(() -> !get("/admin").equals("wiki"));
+
+        assertThat(scrimp("remove", "wiki"))
+                .startsWith("1 ")
+                .contains("/admin to site, which lacks its allow list; add --yes");
+        assertThat(scrimp("remove", "--yes", "wiki")).startsWith("0 ");
+        await().until(() -> get("/admin").equals("site"));
+    }
+
+    @Test
+    void theCommandConsolePrintsALinkToTheAdminAddressAndTheTunnelForIt() throws Exception {
+        assertThat(scrimp("console")).contains("logs nobody in").doesNotContain("#");
+        balancer.close();
+        configure("cluster-secret: " + ClusterSecret.generate().reveal());
+        startBalancer();
+
+        int admin = balancer.adminAddress().orElseThrow().getPort();
+        assertThat(scrimp("console", "--role", "viewer"))
+                .startsWith("0 http://127.0.0.1:" + admin + "/#/login/")
+                .contains("ssh -L " + admin + ":127.0.0.1:" + admin + " ");
+        assertThat(scrimp("console", "--json")).contains("\"role\" : \"operator\"");
+        assertThat(scrimp("token", "list")).containsPattern("console +link +viewer");
+        assertThat(scrimp("console", "--role", "announcer")).startsWith("2 ");
+    }
+
+    @Test
+    void whatIsInTheWayIsNamedAndNothingIsSaved() throws Exception {
+        Files.writeString(
+                apps.resolve("blog.scrimp.yaml"), "{name: blog, port: " + wiki + ", domains: a.test, paths: /blog}");
+        await().until(() -> get("/blog").equals("wiki"));
+
+        assertThat(scrimp("add", "site=" + wiki + ",b.test")).startsWith("1 ").contains("lb.yaml:8");
+        assertThat(scrimp("add", "other=" + wiki + ",a.test"))
+                .startsWith("1 ")
+                .contains("application site has a.test/ already");
+        assertThat(scrimp("add", "other=" + wiki + ",b.test@8"))
+                .startsWith("1 ")
+                .contains("allowed-listen-ports");
+        assertThat(scrimp("add", "other=" + directory + ",b.test"))
+                .startsWith("1 ")
+                .contains("would publish the state directory");
+        assertThat(scrimp("add", "other=x")).startsWith("2 ");
+        assertThat(scrimp("remove", "blog")).startsWith("1 ").contains("blog.scrimp.yaml:1");
+        assertThat(directory.resolve("state/cluster/applications.json")).doesNotExist();
+
+        assertThat(restartAndAskWithAnOperatorsToken()
+                        .send("POST", LocalApplicationResources.PATH, "{\"application\": \"other=22\"}", PATIENCE)
+                        .status())
+                .isEqualTo(403);
+    }
+
+    @Test
+    void aFileTakesThePlaceOfAFlagOrAnAddedApplicationAndTheStatusSaysHowToTidyUp() throws Exception {
+        balancer.close();
+        flags = List.of(ApplicationFlag.parse("blog=" + site + ",a.test/blog"));
+        startBalancer();
+        assertThat(scrimp("add", "wiki=" + site + ",a.test/wiki")).startsWith("0 ");
+
+        Files.writeString(apps.resolve("both.scrimp.yaml"), """
+                - {name: blog, port: %1$d, domains: a.test, paths: /blog}
+                - {name: wiki, port: %1$d, domains: a.test, paths: /wiki}""".formatted(wiki));
+
+        await().until(() -> get("/blog").equals("wiki") && get("/wiki").equals("wiki"));
+        await().untilAsserted(() -> assertThat(scrimp("status", "--json"))
+                .contains("start the process without that flag", "run 'scrimp remove wiki'")
+                .doesNotContain("is skipped"));
+        assertThat(scrimp("remove", "wiki"))
+                .startsWith("0 removed wiki\nnote: wiki is still served, as ")
+                .contains("both.scrimp.yaml");
+        assertThat(get("/wiki")).isEqualTo("wiki");
+    }
+
+    @Test
+    void aBackupHasTheCertificateFilesAndNamesThoseThatItLeavesOut() throws Exception {
+        Path chain = Files.writeString(directory.resolve("chain.pem"), "chain");
+        Path key = Files.createSymbolicLink(directory.resolve("key.pem"), chain);
+        Files.writeString(
+                file,
+                Files.readString(file)
+                        .replace(
+                                "allowed-listen-ports",
+                                "certificates: [{chain: %s, key: %s}], allowed-listen-ports".formatted(chain, key)));
+
+        assertThat(scrimp("backup", directory.resolve("scrimp.zip").toString()))
+                .startsWith("0 ")
+                .containsSubsequence("Saved in", chain + " (1 file)", "Not saved", key.toString());
+    }
+
+    @Test
+    void anAccessLogNeedsOnlyATarget() throws Exception {
+        balancer.close();
+        Path log = directory.resolve("access.log");
+        Files.writeString(
+                file,
+                Files.readString(file)
+                        .replace("allowed-listen-ports", "access-log: {target: " + log + "}, allowed-listen-ports"));
+        startBalancer();
+
+        assertThat(get("/page")).isEqualTo("site");
+
+        await().until(() -> Files.exists(log) && Files.readString(log).contains("\"path\":\"/page\""));
+    }
+
+    @Test
+    void aDeployPublishesNoMoreThanAddDoes() throws Exception {
+        AdminClient operator = restartAndAskWithAnOperatorsToken();
+        for (String target : List.of("" + wiki, "10.0.0.7:80", "/etc", "unix:/run/docker.sock")) {
+            assertThat(operator.send("POST", "/api/v1/deploys/site", "{\"to\": \"" + target + "\"}", PATIENCE)
+                            .status())
+                    .as(target)
+                    .isEqualTo(403);
+        }
+        assertThat(scrimp("add", "pages=" + apps + ",b.test")).startsWith("0 ");
+        assertThat(scrimp("deploy", "pages", "--to", directory.toString()))
+                .startsWith("1 ")
+                .contains("would publish the state directory");
+    }
+
+    @Test
+    void anApplicationOfABackendThatOnlySharesTheNameTakesNoRouteAway() throws Exception {
+        Files.writeString(
+                apps.resolve("admin.scrimp.yaml"), "{name: admin, port: " + wiki + ", domains: a.test, paths: /admin}");
+        await().until(() -> get("/admin").equals("wiki"));
+
+        backend("applications: [{name: admin, port: " + site + ", domains: b.test}, {name: later, port: " + wiki
+                + ", domains: a.test, paths: /later}]");
+        await().until(() -> get("/later").equals("wiki"));
+
+        assertThat(scrimp("add", "admin=" + wiki + ",c.test")).contains("admin.scrimp.yaml");
+        assertThat(balancer.status().registry().applications())
+                .anyMatch(one ->
+                        one.name().equals("admin") && one.routes().toString().contains("a.test/admin"));
+    }
+
+    @Test
+    void aDirectoryIsServedAndAFileThatIsBrokenAtTheStartKeepsItsPathClosed() throws Exception {
+        Path pages = Files.createDirectories(directory.resolve("www/pages"));
+        Files.writeString(pages.resolve("index.html"), "page");
+        assertThat(scrimp("add", "pages=" + pages.getParent() + ",a.test/pages"))
+                .startsWith("0 ");
+        assertThat(get("/pages/")).isEqualTo("page");
+        Path admin = Files.writeString(
+                apps.resolve("admin.scrimp.yaml"),
+                "{name: admin, port: " + wiki + ", domains: a.test, paths: /admin, filters: [{allow: 127.0.0.1}]}");
+        await().until(() -> get("/admin").equals("wiki")
+                && balancer.status().registry().applications().size() == 3);
+
+        balancer.close();
+        Files.writeString(admin, "{name: admin, prot");
+        // Without its last valid content.
+        Files.deleteIfExists(directory.resolve("state/cluster/application-files.json"));
+        startBalancer();
+
+        assertThat(get("/admin")).isEqualTo("this path is closed\n");
+        assertThat(scrimp("reload")).startsWith("3 ").contains("admin.scrimp.yaml");
+    }
+
+    @Test
+    void reloadAppliesApplicationsAndNamesWhatNeedsARestart() throws Exception {
+        configure("    - {name: wiki, port: " + wiki + ", domains: a.test, paths: /wiki}\ncluster-name: other");
+        assertThat(scrimp("reload"))
+                .startsWith("0 only partly in force; these changes need a restart: cluster-name\n")
+                .contains("--replace");
+        await().until(() -> get("/wiki").equals("wiki"));
+
+        configure("nonsense: 1");
+        assertThat(scrimp("reload")).startsWith("3 ").contains("nonsense");
+
+        configure("");
+        assertThat(scrimp("reload")).isEqualTo("0 reloaded");
+        await().until(() -> get("/wiki").equals("site"));
+    }
+
+    @Test
+    void aBackendAsksTheLoadBalancerBeforeItAddsAndReloadsItsFile() throws Exception {
+        Backend backend = backend("");
+        String[] there = {
+            "-c",
+            directory.resolve("backend.yaml").toString(),
+            "--admin-address",
+            "127.0.0.1:" + backend.adminAddress().orElseThrow().getPort()
+        };
+        await().until(() -> balancer.status().registry().members().size() == 2
+                && balancer.status().settled());
+
+        assertThat(run(there, "add", "site=" + wiki + ",b.test"))
+                .startsWith("1 ")
+                .contains("another application named site");
+        assertThat(run(there, "add", "files=" + apps + ",b.test"))
+                .startsWith("1 ")
+                .contains("only on the machine itself");
+        AdminClient admin = AdminClient.named(
+                new HostPort("127.0.0.1", balancer.adminAddress().orElseThrow().getPort()), Optional.empty());
+        assertThat(admin.patch(
+                                "/api/v1/config/applications/site",
+                                "{\"filters\": [{\"allow\": \"192.0.2.0/24\"}]}",
+                                PATIENCE)
+                        .ok())
+                .isTrue();
+        await().until(() -> !get("/").equals("site"));
+        assertThat(run(there, "add", "wiki=" + wiki + ",a.test/wiki"))
+                .startsWith("1 ")
+                .contains("site loses", "which lacks its allow list");
+        assertThat(run(there, "add", "-y", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 wiki is served at ");
+        assertThat(get("/wiki")).isEqualTo("wiki");
+        assertThat(admin.patch("/api/v1/config/applications/site", "{\"filters\": null}", PATIENCE)
+                        .ok())
+                .isTrue();
+        assertThat(directory.resolve("backend/backend/applications.json"))
+                .content()
+                .contains("wiki=" + wiki);
+
+        Path own = directory.resolve("backend.yaml");
+        Files.writeString(
+                own,
+                Files.readString(own)
+                        .replace(
+                                "{}",
+                                "{applications: [{name: docs, port: " + wiki + ", domains: a.test, paths: /docs}]}"));
+        assertThat(run(there, "reload")).isEqualTo("0 reloaded");
+        assertThat(run(there, "remove", "wiki")).startsWith("0 ");
+        await().until(() -> get("/wiki").equals("site") && get("/docs").equals("wiki"));
+    }
+
+    @Test
+    void whatBothRolesReadIsOfferedOnceAndPassesToTheLoadBalancerWhenTheBackendEnds() throws Exception {
+        Files.writeString(
+                apps.resolve("wiki.scrimp.yaml"), "{name: wiki, port: " + wiki + ", domains: a.test, paths: /wiki}");
+        await().until(() -> offeringWiki().equals(List.of(Role.LOAD_BALANCER)));
+
+        Backend backend = backend("application-config-dir: " + apps);
+        await().until(() -> offeringWiki().equals(List.of(Role.BACKEND)));
+
+        backend.close();
+        await().until(() -> offeringWiki().equals(List.of(Role.LOAD_BALANCER)));
+    }
+
+    @Test
+    void aDeployOutlastsABackendThatBeginsToReadTheSameFile() throws Exception {
+        int stopped = RefusingAddress.portForLater();
+        Path definition = apps.resolve("wiki.scrimp.yaml");
+        Files.writeString(definition, "{name: wiki, port: " + stopped + ", domains: a.test, paths: /wiki}");
+        await().until(() -> offeringWiki().equals(List.of(Role.LOAD_BALANCER)));
+        assertThat(scrimp("deploy", "wiki", "--to", "" + wiki)).startsWith("0 ");
+
+        backend("application-config-dir: " + apps);
+        await().until(() -> offeringWiki().size() == 2);
+        await().until(() -> scrimp("status").contains("was deployed to " + wiki));
+        assertThat(get("/wiki")).isEqualTo("wiki");
+
+        Files.writeString(definition, "{name: wiki, port: " + wiki + ", domains: a.test, paths: /wiki}");
+        await().until(() -> offeringWiki().equals(List.of(Role.BACKEND)));
+    }
+
+    @Test
+    void theFlagsOfALoadBalancerAreExplained() throws Exception {
+        assertThat(scrimp("lb", "--docker"))
+                .startsWith("2 ")
+                .contains("scrimp backend --docker")
+                .hasLineCount(1);
+        assertThat(scrimp("config", "show", "--acme", "me@example.com"))
+                .contains("acme.agree-to-terms = true  # --acme");
+
+        configure("lb: true");
+        assertThat(load(file, Role.LOAD_BALANCER).applicationDirectory()).isEmpty();
+        assertThat(scrimp("validate")).contains("application-config-dir has no effect");
+    }
+
+    private List<Role> offeringWiki() {
+        RegistryStatus status = balancer.status().registry();
+        return status.applications().stream()
+                .filter(application -> application.name().equals("wiki"))
+                .flatMap(application -> application.endpoints().stream())
+                .flatMap(endpoint -> status.members().stream()
+                        .filter(member -> member.handle().equals(endpoint.member())))
+                .map(MemberStatus::role)
+                .toList();
+    }
+
+    private LoadedConfig load(Path from, Role role) throws ConfigException {
+        return new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of())
+                .load(new LoadRequest(
+                        Optional.of(from),
+                        Optional.of(role),
+                        new Overrides(List.of(), flags, Optional.empty(), Optional.empty())));
+    }
+
+    private String scrimp(String... line) {
+        return run(new String[] {"-c", file.toString()}, line);
+    }
+
+    /** The exit code, and all that was printed. */
+    private static String run(String[] flags, String... line) {
+        StringWriter text = new StringWriter();
+        PrintWriter out = new PrintWriter(text, true);
+        int code = new ScrimpProgram(new DefaultRoleRunner(out), Map.of(), List.of(), out, out, () -> false)
+                .run(Stream.concat(Stream.of(line), Stream.of(flags)).toArray(String[]::new));
+        return code + " " + text.toString().strip();
+    }
+
+    private int application(String name) throws IOException {
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/", exchange -> {
+            exchange.sendResponseHeaders(200, name.length());
+            exchange.getResponseBody().write(name.getBytes(StandardCharsets.UTF_8));
+            exchange.close();
+        });
+        server.start();
+        running.push(() -> server.stop(0));
+        return server.getAddress().getPort();
+    }
+
+    private String get(String path) throws IOException {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            socket.setSoTimeout(PATIENCE_MILLIS);
+            socket.getOutputStream()
+                    .write(("GET " + path + " HTTP/1.1\r\nHost: a.test\r\nConnection: close\r\n\r\n")
+                            .getBytes(StandardCharsets.UTF_8));
+            String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            return response.substring(response.indexOf("\r\n\r\n") + 4);
+        }
+    }
+}

@@ -1,0 +1,244 @@
+package io.scrimplb.app.main.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.routing.api.StatusJson;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.AdminServer;
+import io.scrimplb.app.core.admin.AdminSettings;
+import io.scrimplb.app.core.admin.AdminSources;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.membership.Role;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** {@code scrimp drain --backend} with the admin address of a load balancer that repeats recorded answers. */
+class OperatorDrainTest {
+    private static final String TOKEN = "a-token-that-nobody-guesses";
+
+    private static final String ENDPOINTS = "{\"unanswered\":[%s],\"applications\":[{\"name\":\"blog\",\"endpoints\":["
+            + "{\"member\":\"web-1-a1\",\"address\":\"10.0.0.7:8081\",%s},"
+            + "{\"member\":\"web-2-b2\",\"address\":\"10.0.0.8:8081\",\"state\":\"fit\",\"in-flight\":9}]}]}";
+
+    private final List<String> changes = new ArrayList<>();
+    /** Answers about the endpoint of web-1; the last one is repeated. */
+    private final Deque<String> answers = new ArrayDeque<>();
+
+    /** By kind, or by kind and name. */
+    private final Map<String, String> documents = new HashMap<>();
+
+    private final StringWriter out = new StringWriter();
+    private final StringWriter err = new StringWriter();
+    private AdminServer server;
+
+    /** Questions for which a load balancer is unreachable. */
+    private int cutOffFor;
+
+    @BeforeEach
+    void start() throws Exception {
+        server = AdminServer.start(
+                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), TOKEN),
+                new AdminSources(
+                        List::of,
+                        page -> {},
+                        StatusJson.of(OperatorDrainTest::status),
+                        List.of(
+                                new Resource("GET", "/api/v1/applications", Access.READ, request -> applications()),
+                                new Resource("GET", "/api/v1/config", Access.READ, request -> loadBalancers()),
+                                new Resource("GET", "/api/v1/config/{kind}/{name}", Access.READ, this::document),
+                                new Resource("PATCH", "/api/v1/config/{kind}/{name}", Access.OPERATE, this::changed))));
+        answers.add(endpoint("fit", 2, ""));
+    }
+
+    @AfterEach
+    void close() {
+        server.close();
+    }
+
+    @Test
+    void drainsAllOfABackendAndSaysWhatFollows() {
+        assertThat(run("--backend", "web-1")).isZero();
+
+        assertThat(changes).containsExactly("members/web-1 {\"state\":\"draining\"}");
+        assertThat(out.toString().lines())
+                .containsExactly("draining: web-1 (saved on 2 of 2)", "- blog has no endpoint left");
+    }
+
+    @Test
+    void aDryRunSaysWhatWouldFollowAndChangesNothing() {
+        assertThat(run("--backend", "web-1", "--dry-run")).isZero();
+        assertThat(run("--backend", "web-1", "blog", "--dry-run")).isZero();
+        documents.put("applications", "{\"endpoints\":{\"10.0.0.7:8081\":{\"state\":\"draining\"}}}");
+        assertThat(run("--backend", "web-1", "--undo", "--dry-run")).isZero();
+
+        assertThat(changes).isEmpty();
+        assertThat(out.toString()).contains("nothing is changed yet", "- blog has no endpoint left");
+        assertThat(run("--dry-run")).isEqualTo(2);
+        assertThat(run("--backend", "web-1", "--dry-run", "--wait")).isEqualTo(2);
+    }
+
+    /** Such as the old and the new version of an application. */
+    @Test
+    void drainsOnlyTheOneThatWasNamedOfSeveralBackendsOnAMachine() {
+        assertThat(run("--backend", "web-3-c3")).isZero();
+        assertThat(run("--backend", "web-3-c3", "--undo")).isZero();
+        assertThat(changes)
+                .containsExactly("members/web-3-c3 {\"state\":\"draining\"}", "members/web-3-c3 {\"state\":null}");
+    }
+
+    @Test
+    void undoForAMachineIncludesItsBackendsThatWereDrainedOneByOne() {
+        documents.put("members/web-3-d4", "{\"state\":\"draining\"}");
+        assertThat(run("--backend", "web-3", "--undo")).isZero();
+        assertThat(changes).containsExactly("members/web-3-d4 {\"state\":null}", "members/web-3 {\"state\":null}");
+    }
+
+    @Test
+    void doesNotClaimToUndoForOneBackendWhatAppliesToItsMachine() {
+        documents.put("members/web-3", "{\"state\":\"draining\"}");
+        assertThat(run("--backend", "web-3-c3", "--undo")).isEqualTo(1);
+        assertThat(err.toString()).contains("web-3 is drained with all its backends; use --undo with --backend web-3");
+        assertThat(changes).isEmpty();
+    }
+
+    @Test
+    void drainsOneApplicationAndUndoesIt() {
+        assertThat(run("--backend", "web-1-a1", "blog")).isZero();
+        assertThat(run("--backend", "web-1", "blog", "--undo")).isZero();
+
+        assertThat(changes)
+                .containsExactly(
+                        "applications/blog {\"endpoints\":{\"10.0.0.7:8081\":{\"state\":\"draining\"}}}",
+                        "applications/blog {\"endpoints\":{\"10.0.0.7:8081\":{\"state\":null}}}");
+    }
+
+    @Test
+    void undoMeansTheWholeBackendAlsoIfItsApplicationsWereDrainedOneByOne() {
+        documents.put("applications", "{\"endpoints\":{\"10.0.0.7:8081\":{\"state\":\"draining\"}}}");
+        assertThat(run("--backend", "web-1", "--undo")).isZero();
+
+        assertThat(changes)
+                .containsExactly(
+                        "applications/blog {\"endpoints\":{\"10.0.0.7:8081\":{\"state\":null}}}",
+                        "members/web-1 {\"state\":null}");
+    }
+
+    @Test
+    void doesNotClaimToUndoWhatAppliesToTheWholeBackend() {
+        documents.put("members", "{\"state\":\"draining\"}");
+
+        assertThat(run("--backend", "web-1", "blog", "--undo")).isEqualTo(1);
+        assertThat(err.toString())
+                .contains("web-1 is drained with all its applications; use --undo without an application");
+    }
+
+    @Test
+    void waitsUntilEveryLoadBalancerHasItAndNothingIsInFlight() {
+        answers.add(endpoint("draining", 0, ",\"load-balancers\":[\"lb-a\"]"));
+        answers.add(endpoint("draining", 1, ""));
+        answers.add(endpoint("draining", 0, ""));
+
+        assertThat(run("--backend", "web-1", "--wait")).isZero();
+
+        assertThat(out.toString()).endsWith("drained: web-1" + System.lineSeparator());
+        assertThat(answers).as("answers that were not awaited").hasSize(1);
+    }
+
+    @Test
+    void waitsForALoadBalancerThatIsCutOff() {
+        answers.add(endpoint("draining", 0, ""));
+        cutOffFor = 5;
+
+        assertThat(run("--backend", "web-1", "--wait")).isZero();
+
+        assertThat(cutOffFor).isNegative();
+    }
+
+    @Test
+    void aBackendThatNobodyKnowsIsAnErrorThatNamesTheOthers() {
+        assertThat(run("--backend", "web-9")).isEqualTo(1);
+
+        assertThat(err.toString().strip())
+                .isEqualTo("scrimp: no backend is called web-9; there are web-1, web-2, web-3");
+        assertThat(changes).isEmpty();
+    }
+
+    private static String endpoint(String state, int inFlight, String more) {
+        return "\"state\":\"" + state + "\",\"in-flight\":" + inFlight + more;
+    }
+
+    private synchronized Reply loadBalancers() {
+        return json("{\"load-balancers\":{\"unreachable\":[" + (cutOffFor-- > 0 ? "\"lb-b\"" : "") + "]}}");
+    }
+
+    private synchronized Reply applications() {
+        String answer = answers.size() > 1 ? answers.remove() : answers.element();
+        return json(ENDPOINTS.formatted("", answer));
+    }
+
+    private Reply document(AdminRequest request) {
+        String kind = request.variable("kind");
+        String content = documents.getOrDefault(kind + "/" + request.variable("name"), documents.get(kind));
+        return content == null ? Reply.text(404, "none") : json(content);
+    }
+
+    private Reply changed(AdminRequest request) {
+        if (request.parameter("dry-run").isEmpty()) {
+            changes.add(request.variable("kind") + "/" + request.variable("name") + " " + request.text());
+        }
+        return json("{\"message\":\"saved on 2 of 2\",\"effects\":[\"blog has no endpoint left\"]}");
+    }
+
+    private static Reply json(String text) {
+        return Reply.json(200, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static AdminStatus status() {
+        List<MemberStatus> members = Stream.of("web-1 a1", "web-2 b2", "web-3 c3", "web-3 d4")
+                .map(name -> new MemberStatus(
+                        name,
+                        name.replace(' ', '-'),
+                        name.split(" ")[0],
+                        Role.BACKEND,
+                        "10.0.0.7:10000",
+                        MemberStatus.Condition.CONFIRMED,
+                        false,
+                        null))
+                .toList();
+        return new AdminStatus(
+                "1.0", "lb", Duration.ZERO, false, 1, members, List.of(), List.of(), List.of(), List.of());
+    }
+
+    private int run(String... flags) {
+        List<String> line = new ArrayList<>(List.of(
+                "drain", "--admin-address", "127.0.0.1:" + server.address().getPort()));
+        line.addAll(Arrays.asList(flags));
+        return new ScrimpProgram(
+                        new DefaultRoleRunner(new PrintWriter(out)),
+                        Map.of("SCRIMP_ADMIN_TOKEN", TOKEN),
+                        List.of(),
+                        new PrintWriter(out, true),
+                        new PrintWriter(err, true),
+                        () -> false)
+                .run(line.toArray(String[]::new));
+    }
+}

@@ -1,0 +1,306 @@
+package io.scrimplb.app.main.cli;
+
+import io.scrimplb.app.main.ScrimpModules;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpServer;
+import io.scrimplb.app.core.config.ConfigLoader;
+import io.scrimplb.app.core.config.LoadRequest;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.main.backend.Backend;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
+import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.membership.Role;
+import io.scrimplb.testing.CapturedLog;
+import io.scrimplb.testing.RefusingAddress;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A protected path never falls to the site that answers for every host. Load balancers and backends run in this JVM. */
+class RemoveClosedPathsTest {
+    private static final String PROTECTED =
+            "name: admin, domains: a.test, paths: /admin, filters: [{allow: 192.0.2.0/24}]";
+    private static final int FORBIDDEN = 403;
+    private static final int CLOSED = 503;
+    private static final int OPEN = 200;
+
+    @TempDir
+    Path directory;
+
+    private final Deque<AutoCloseable> running = new ArrayDeque<>();
+    private int site;
+
+    private final class Balancer {
+        final int port = RefusingAddress.portForLater();
+        final Path file;
+        final Path apps;
+        LoadBalancer process;
+
+        /** @param more further keys of {@code load-balancer-config}, each after a comma */
+        Balancer(String name, String cluster, String more) throws Exception {
+            file = directory.resolve(name + ".yaml");
+            apps = Files.createDirectories(directory.resolve(name + ".d"));
+            Files.writeString(file, """
+                    {%s, admin-address: "127.0.0.1:0", backend-config: {application-config-dir: %s},
+                     load-balancer-config: {state-dir: %s %s}}""".formatted(member(cluster), apps, directory.resolve(name), more));
+            process = start();
+        }
+
+        /** One with the site. */
+        Balancer(String name, String cluster) throws Exception {
+            this(name, cluster, ", static-backends: [{name: site, addresses: '127.0.0.1:" + site + "'}]");
+        }
+
+        private LoadBalancer start() throws Exception {
+            LoadBalancer started = LoadBalancer.start(
+                    load(file, Role.LOAD_BALANCER), new ListenDefaults(InetAddress.getLoopbackAddress(), port, 0));
+            running.push(started);
+            await().until(() -> started.status().settled());
+            return started;
+        }
+
+        void startAgain() throws Exception {
+            process.close();
+            process = start();
+        }
+
+        int get(String host, String path) throws IOException {
+            try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+                socket.setSoTimeout(PATIENCE_MILLIS);
+                socket.getOutputStream()
+                        .write(("GET " + path + " HTTP/1.1\r\nHost: " + host + "\r\nConnection: close\r\n\r\n")
+                                .getBytes(StandardCharsets.UTF_8));
+                return Integer.parseInt(
+                        new String(socket.getInputStream().readNBytes(12), StandardCharsets.UTF_8).substring(9));
+            }
+        }
+
+        int admin() throws IOException {
+            return get("a.test", "/admin");
+        }
+
+        void awaitAdmin(int status) {
+            await().untilAsserted(() -> assertThat(admin()).isEqualTo(status));
+        }
+
+        /** The exit code, and all that was printed. */
+        String scrimp(String... line) {
+            StringWriter text = new StringWriter();
+            PrintWriter out = new PrintWriter(text, true);
+            int code = new ScrimpProgram(new DefaultRoleRunner(out), Map.of(), List.of(), out, out, () -> false)
+                    .run(Stream.concat(Stream.of(line), Stream.of("-c", file.toString()))
+                            .toArray(String[]::new));
+            return code + " " + text;
+        }
+    }
+
+    @BeforeEach
+    void startSite() throws IOException {
+        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/", exchange -> {
+            exchange.sendResponseHeaders(OPEN, -1);
+            exchange.close();
+        });
+        server.start();
+        running.push(() -> server.stop(0));
+        site = server.getAddress().getPort();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        while (!running.isEmpty()) {
+            running.pop().close();
+        }
+    }
+
+    private String member(String cluster) {
+        return "bind-address: 127.0.0.1, port: 0, cluster-name: %s, provider: file, provider-config: {path: %s}"
+                .formatted(cluster, directory.resolve(cluster + ".seeds"));
+    }
+
+    private static LoadedConfig load(Path file, Role role) throws Exception {
+        return new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of())
+                .load(new LoadRequest(Optional.of(file), Optional.of(role), Overrides.NONE));
+    }
+
+    private Path define(Path apps, String keys) throws IOException {
+        return Files.writeString(apps.resolve("admin.scrimp.yaml"), "{port: " + site + ", " + keys + "}");
+    }
+
+    @Test
+    void aDeletedFileLeavesItsPathClosedOverARestartUntilTheCommandThatTheStatusNames() throws Exception {
+        Balancer lb = new Balancer("lb", "one");
+        Path file = define(lb.apps, PROTECTED);
+        lb.awaitAdmin(FORBIDDEN);
+
+        lb.process.close();
+        Files.delete(file);
+        lb.startAgain();
+
+        assertThat(lb.admin()).isEqualTo(CLOSED);
+        assertThat(lb.get("a.test", "/")).isEqualTo(OPEN);
+        await().untilAsserted(() -> assertThat(lb.scrimp("status")).contains("scrimp remove admin"));
+        assertThat(lb.scrimp("remove", "admin")).startsWith("0 removed admin");
+        assertThat(lb.admin()).isEqualTo(OPEN);
+        lb.startAgain();
+        assertThat(lb.admin()).isEqualTo(OPEN);
+        assertThat(lb.scrimp("remove", "admin")).startsWith("1 ");
+    }
+
+    @Test
+    void aRestartReportsNoOwnApplicationAsClosed() throws Exception {
+        Balancer lb = new Balancer("lb", "one");
+        define(lb.apps, PROTECTED);
+        lb.awaitAdmin(FORBIDDEN);
+
+        try (CapturedLog log = new CapturedLog()) {
+            lb.startAgain();
+
+            assertThat(lb.admin()).isEqualTo(FORBIDDEN);
+            assertThat(log.lines("application admin")).isNotEmpty().noneMatch(line -> line.contains("scrimp remove"));
+        }
+    }
+
+    @Test
+    void anOpenApplicationThatWasWaitingStillWaitsAfterARestart() throws Exception {
+        Balancer lb = new Balancer("lb", "one");
+        Path file = define(lb.apps, PROTECTED);
+        lb.awaitAdmin(FORBIDDEN);
+        Files.writeString(
+                lb.apps.resolve("open.scrimp.yaml"),
+                "{name: open, domains: a.test, paths: /admin, port: " + site + "}");
+        await().until(() -> lb.scrimp("status").contains("claimed it first"));
+
+        Files.delete(file);
+        lb.awaitAdmin(CLOSED);
+        lb.startAgain();
+
+        assertThat(lb.admin()).isEqualTo(CLOSED);
+        assertThat(lb.scrimp("remove", "admin")).startsWith("0 removed admin");
+        assertThat(lb.admin()).isEqualTo(OPEN);
+    }
+
+    @Test
+    void aFileWithATypoFromTheStartClosesItsHostUntilItIsCorrected() throws Exception {
+        Path apps = Files.createDirectory(directory.resolve("lb.d"));
+        define(apps, "name: admin, domains: b.test, filtres: [{allow: 192.0.2.0/24}");
+        Balancer lb = new Balancer("lb", "one");
+
+        assertThat(lb.get("b.test", "/")).isEqualTo(CLOSED);
+
+        define(apps, "name: admin, domains: c.test");
+        await().until(() -> lb.get("b.test", "/") == OPEN);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"domains: '${DOMAIN}'", "domains: 'a,test'", "website: a.test"})
+    void aFileWhoseDomainCannotBeReadClosesItsPathOnTheSitesOfItsOwner(String domain) throws Exception {
+        Path apps = Files.createDirectory(directory.resolve("lb.d"));
+        Files.writeString(apps.resolve("shop.scrimp.yaml"), "{name: shop, domains: a.test, port: " + site + "}");
+        define(apps, "name: admin, paths: /admin, filters: [{alow: 192.0.2.0/24}], " + domain);
+        Balancer lb = new Balancer("lb", "one");
+
+        assertThat(lb.admin()).isEqualTo(CLOSED);
+        assertThat(lb.get("a.test", "/")).isEqualTo(OPEN);
+
+        define(apps, PROTECTED.replace("a.test", "b.test"));
+        lb.awaitAdmin(OPEN);
+    }
+
+    @Test
+    void aProtectedFileThatOnlyAnEarlierVersionHasServedLeavesItsPathClosed() throws Exception {
+        Files.writeString(
+                Files.createDirectories(directory.resolve("lb/cluster")).resolve("backends.json"), """
+                {"cluster":"one-0000","written":"2020-01-01T00:00:00Z","backends":[{"own":true,"name":"vm","address":"127.0.0.1",
+                 "port":37985,"told":{"v":1,"type":"knowledge","member":"889bf0fc-d27b-97ab-2c85-79169503b812","revision":2,
+                 "complete":true,"address":"127.0.0.1","applications":[{"name":"admin","domains":["a.test"],"paths":["/admin"],
+                 "application-port":3000,"protocol":"http","weight":100,
+                 "settings":["{\\"filters\\":[{\\"allow\\":\\"192.0.2.0/24\\"}]}"]}]}}]}""");
+
+        Balancer lb = new Balancer("lb", "one");
+        assertThat(lb.admin()).isEqualTo(CLOSED);
+
+        lb.startAgain();
+        assertThat(lb.admin()).isEqualTo(CLOSED);
+    }
+
+    @Test
+    void aBackendClosesThePathOfItsBrokenFileAndCanReopenIt() throws Exception {
+        Balancer lb = new Balancer("lb", "one");
+        Path apps = Files.createDirectory(directory.resolve("backend.d"));
+        Path file = define(apps, PROTECTED.replace("allow", "alow"));
+        Path config = Files.writeString(
+                directory.resolve("backend.yaml"),
+                "{%s, admin-address: '127.0.0.1:0', admin-token: %s, backend-config: {application-config-dir: %s}}"
+                        .formatted(member("one"), "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc", apps));
+        await().until(() -> Files.exists(directory.resolve("one.seeds")));
+        Backend backend = Backend.start(load(config, Role.BACKEND), Optional.of(directory.resolve("backend")));
+        running.push(backend);
+        lb.awaitAdmin(CLOSED);
+
+        Files.delete(file);
+        await().until(() -> lb.scrimp("status").contains("define the application again"));
+        assertThat(lb.admin()).isEqualTo(CLOSED);
+
+        PrintWriter out = new PrintWriter(new StringWriter());
+        String address = "127.0.0.1:" + backend.adminAddress().orElseThrow().getPort();
+        assertThat(new ScrimpProgram(new DefaultRoleRunner(out), Map.of(), List.of(), out, out, () -> false)
+                        .run(new String[] {"remove", "admin", "-c", config.toString(), "--admin-address", address}))
+                .isZero();
+        assertThat(lb.admin()).isEqualTo(OPEN);
+    }
+
+    @Test
+    void aLoadBalancerThatJoinsLaterKeepsThePathClosedAndOneThatMissedTheRemovalReopensIt() throws Exception {
+        Balancer first = new Balancer("first", "one");
+        Path file = define(first.apps, PROTECTED);
+        first.awaitAdmin(FORBIDDEN);
+        Files.delete(file);
+        first.awaitAdmin(CLOSED);
+
+        Balancer second = new Balancer("second", "one");
+        assertThat(second.admin()).isEqualTo(CLOSED);
+
+        second.process.close();
+        assertThat(first.scrimp("remove", "admin")).startsWith("0 ");
+        second.startAgain();
+        second.awaitAdmin(OPEN);
+        assertThat(first.admin()).isEqualTo(OPEN);
+    }
+
+    @Test
+    void aParentKeepsClosedWhatOnlyItsChildKnewToBeProtected() throws Exception {
+        Balancer parent = new Balancer("parent", "top");
+        await().until(() -> Files.exists(directory.resolve("top.seeds")));
+        Balancer child = new Balancer("child", "leaf", ", parents: {" + member("top") + "}");
+        Path file = define(child.apps, PROTECTED);
+        parent.awaitAdmin(FORBIDDEN);
+
+        Files.delete(file);
+
+        await().until(() -> parent.process.status().registry().applications().size() == 1);
+        assertThat(parent.admin()).isEqualTo(CLOSED);
+    }
+}

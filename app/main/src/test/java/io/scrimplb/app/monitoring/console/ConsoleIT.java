@@ -1,0 +1,537 @@
+package io.scrimplb.app.monitoring.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.config.ApplicationFlag;
+import io.scrimplb.testing.Part;
+import io.scrimplb.testing.RefusingAddress;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.openqa.selenium.Keys;
+import org.yaml.snakeyaml.Yaml;
+
+/**
+ * The console in a real browser. All tests share it and one cluster, because both are expensive; the first tests need
+ * a cluster without applications.
+ */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag(Part.BROWSERS)
+class ConsoleIT {
+    private static final String MARKUP = "<img src=x onerror=document.title='owned'>";
+    private static final String ANNA = "Authorization: Basic YW5uYTpvcGVuIHNlc2FtZQ==\r\n";
+
+    @TempDir
+    static Path directory;
+
+    private static Browser browser;
+    private static ConsoleCluster cluster;
+
+    @BeforeAll
+    static void start() throws Exception {
+        browser = Browser.start();
+        cluster = new ConsoleCluster(directory);
+        browser.open(cluster.url());
+    }
+
+    @AfterAll
+    static void stop() throws Exception {
+        if (browser != null) {
+            browser.close();
+        }
+        if (cluster != null) {
+            cluster.close();
+        }
+    }
+
+    @Test
+    @Order(1)
+    void aWrongTokenIsRefusedAndTheRightOneLetsIn() throws Exception {
+        browser.awaitText("#login", "scrimp console");
+        browser.click("summary");
+        browser.type("[name=token]", "wrong\u2026");
+        browser.keys(Keys.ENTER);
+        browser.awaitText("#login [role=alert]", "wrong");
+        assertThat(browser.barriers()).isEmpty();
+
+        browser.type("[name=token]", ConsoleCluster.TOKEN);
+        browser.keys(Keys.ENTER);
+        browser.awaitText("#empty", "Add your first application");
+    }
+
+    @Test
+    @Order(2)
+    void aBackendThatJoinsAppearsOnTheEmptyPageWithoutAReload() throws Exception {
+        browser.picture("empty");
+        browser.run("window.before = true");
+
+        cluster.join("blog", MARKUP);
+
+        browser.awaitText("#headline", "is fine");
+        browser.awaitText("#applications", "blog.test");
+        assertThat(browser.run("return window.before")).isEqualTo(true);
+    }
+
+    @Test
+    @Order(3)
+    void aQuietApplicationShowsItsTotalAndItsLastRequest() throws Exception {
+        browser.awaitText("#applications", "No requests");
+
+        Browser.until("it is served", () -> served("blog").startsWith("HTTP/1.1 200"));
+
+        browser.awaitText("#applications", "1 request");
+        browser.awaitText("#applications", "Public");
+        assertThat(browser.text("#applications")).containsPattern("just now|\\d min ago");
+        browser.awaitText("#flow", "blog");
+    }
+
+    @Test
+    @Order(4)
+    void aProblemIsTheHeadlineInTheWordsOfTheLoadBalancerUntilItIsCured() throws Exception {
+        List<String> addresses = cluster.add("gone");
+        cluster.send("PATCH", "config/applications/gone", """
+                {"endpoints": {"%s": {"state": "disabled"}, "%s": {"state": "disabled"}}}""".formatted(addresses.get(0), addresses.get(1)));
+
+        browser.awaitText("#headline", "gone");
+        JsonNode problem =
+                new ObjectMapper().readTree(cluster.send("GET", "problems", "")).at("/problems/0");
+        browser.awaitText("#headline", problem.path("summary").asText());
+        assertThat(browser.text("#cause").toLowerCase(Locale.ROOT).split("\\W+", -1))
+                .containsSubsequence(problem.path("message")
+                        .asText()
+                        .toLowerCase(Locale.ROOT)
+                        .split("\\W+", 0));
+        browser.picture("broken");
+
+        cluster.send("DELETE", "config/applications/gone", "");
+        browser.awaitText("#headline", "All 2 applications are fine");
+    }
+
+    @Test
+    void aPageThatHasLostItsLoadBalancerDoesNotSayFine() {
+        go("/");
+        browser.run("window.realFetch = fetch; window.fetch = () => Promise.reject(new TypeError())");
+        try {
+            browser.awaitText("#headline", "not known");
+            browser.awaitText("#state", "No connection");
+        } finally {
+            browser.run("window.fetch = realFetch");
+        }
+        Browser.until("it is back", () -> !browser.text("#state").contains("No connection"));
+    }
+
+    @Test
+    void anApplicationGetsAPasswordHeadersAndAHealthCheckInAFormAndLosesThemOnlyAfterAConfirmation() throws Exception {
+        go("/add");
+        browser.click("[name=place][value=address]");
+        assertThat(browser.text("main")).contains("Fill in a name and its address.");
+        assertThat(browser.text("main [role=alert]")).isEmpty();
+        browser.type("[name=name]", "notes");
+        browser.type("[name=target]", "127.0.0.1:" + cluster.application());
+        browser.type("[name=domains]", "notes.test");
+        browser.click("[name=login][value=password]");
+        browser.type("[name=user-name]", "anna");
+        browser.type("[name=user-password]", "open sesame");
+        browser.press("Add a header");
+        browser.type("[name=header-name]", "X-Frame-Options");
+        browser.type("[name=header-value]", "DENY");
+        browser.click("[name=check]");
+        browser.type("[name=checkPath]", "/healthz");
+        browser.awaitText("#yaml", "anna: \"$2");
+        browser.awaitText("#yaml", "path: /healthz");
+        String yaml = browser.text("#yaml");
+        browser.picture("editor");
+        browser.press("Add application");
+
+        browser.awaitText(".hero", "Password");
+        assertThat(new ObjectMapper()
+                        .<ObjectNode>valueToTree(new Yaml().load(yaml))
+                        .<JsonNode>without("name"))
+                .isEqualTo(new ObjectMapper().readTree(cluster.send("GET", "config/static-backends/notes", "")));
+        Browser.until("the password lets in", () -> served("notes", ANNA).startsWith("HTTP/1.1 200"));
+        assertThat(served("notes", ANNA)).containsIgnoringCase("x-frame-options: DENY");
+        assertThat(served("notes")).startsWith("HTTP/1.1 401");
+
+        browser.press("Edit");
+        browser.awaitText(".effects", "Nothing changes");
+        browser.click("[name=login][value=none]");
+        browser.awaitText(".losses", "password");
+        assertThat(browser.run("return document.querySelector('button.danger').disabled"))
+                .isEqualTo(true);
+        browser.click("[name=confirmed]");
+        browser.press("Save");
+        Browser.until("it is public", () -> served("notes").startsWith("HTTP/1.1 200"));
+        assertThat(served("notes")).containsIgnoringCase("x-frame-options: DENY");
+    }
+
+    @Test
+    void aRedirectTakesALiveDomainOnlyAfterAConfirmationAndGivesItBack() throws Exception {
+        cluster.join("www", "1.0.0");
+        Browser.until("it is served", () -> served("www").startsWith("HTTP/1.1 200"));
+        go("/add");
+        browser.click("[name=place][value=redirect]");
+        browser.type("[name=name]", "moved");
+        browser.type("[name=location]", "example.com");
+        browser.type("[name=domains]", "www.test");
+
+        browser.awaitText(".losses", "www.test");
+        assertThat(browser.run("return document.querySelector('button.danger').disabled"))
+                .isEqualTo(true);
+        browser.click("[name=confirmed]");
+        browser.press("Add application");
+        Browser.until("it redirects", () -> served("www").contains("https://example.com/"));
+
+        browser.press("Edit");
+        browser.press("Remove\u2026");
+        browser.press("Remove moved");
+        Browser.until("it is served again", () -> served("www").startsWith("HTTP/1.1 200"));
+    }
+
+    @Test
+    void aUdpApplicationNeedsAPublicPortAndHasNoFieldsForHttp() throws Exception {
+        go("/add");
+        browser.click("[name=place][value=address]");
+        browser.type("[name=name]", "game");
+        browser.type("[name=target]", "192.0.2.1:7777");
+        browser.click("details summary");
+        browser.click("[name=protocol] [value=udp]");
+        browser.awaitText("main", "Fill in the public port.");
+        assertThat(browser.text("main")).doesNotContain("Domains", "Health check", "Headers");
+
+        int port = RefusingAddress.portForLater();
+        browser.type("[name=listenPort]", Integer.toString(port));
+        browser.awaitText("main", "game is served at udp://*:" + port);
+        browser.picture("udp-form");
+        browser.press("Add application");
+        browser.awaitText("main", "Port " + port + "/udp");
+        browser.awaitText("main", "Flows");
+        browser.awaitText("main", "No flow yet");
+        browser.picture("udp-page");
+
+        browser.press("Edit");
+        browser.press("Remove\u2026");
+        browser.press("Remove game");
+        browser.awaitNoLine("main", "game");
+    }
+
+    @Test
+    void theEditorKeepsWhatItHasNoFieldFor() {
+        assertThat(browser.run("""
+                return import('/console/settings.js').then(({ BLANK, settingFields, settingsOf }) => {
+                  const before = { health: { path: '/', down: 9 }, filters: [
+                    { when: { paths: '/admin' }, allow: '10.0.0.0/8' }, { auth: { 'client-ca': 'x' } }, { allow: 'private' }, { compress: true }] };
+                  const { health, filters } = settingsOf({ ...BLANK, ...settingFields(before), allow: '::1', checkPath: '/up' }, before);
+                  return JSON.stringify([health, ...filters]).replaceAll('"', '');
+                });"""))
+                .isEqualTo(
+                        "[{path:/up,down:9},{when:{paths:/admin},allow:10.0.0.0/8},{auth:{client-ca:x}},{allow:[::1]},{compress:true}]");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "a=80",
+                "a=80,x.test/w,y.test/w",
+                "a=5432/tcp@8500",
+                "a=nas:443/https,x.test",
+                "a=/srv/www@8080,x.test",
+                "a=unix:/run/a,/w"
+            })
+    void theEditorLeavesAnAddedApplicationAsItIs(String flag) {
+        assertThat(browser.run("""
+                return import('/console/settings.js').then(({ BLANK, flagFields, flagOf }) => flagOf({ ...BLANK, name: 'a', ...flagFields('%s') }));""".formatted(ApplicationFlag.parse(flag).text())))
+                .isEqualTo(flag);
+    }
+
+    @Test
+    void anEndpointIsDrainedFromThePageAndTheChangeUndone() throws Exception {
+        String address = cluster.add("shop").get(0);
+        open("shop");
+
+        browser.press("Drain " + address);
+        browser.awaitText("dialog .effects", address + " gets no new requests");
+        browser.picture("drain");
+        assertThat(browser.barriers()).isEmpty();
+        browser.press("Take out of service");
+
+        browser.awaitText("#endpoints", "nothing in flight, safe to stop");
+        assertThat(cluster.send("GET", "config/applications/shop", "")).contains("\"state\":\"draining\"");
+
+        // The events keep the undo when the page is loaded anew.
+        browser.open(cluster.url() + "?again#/events?filter=applications/shop");
+        browser.press("Undo: shop");
+        browser.awaitText("dialog .effects", "gets requests again");
+        browser.press("Undo");
+        browser.awaitText("#events", "Undo: shop");
+        assertThat(cluster.send("GET", "config/applications/shop", "")).doesNotContain("draining");
+    }
+
+    @Test
+    void aWaitingVersionIsShownWithTheReasonAndIsPromotedAndRolledBackFromThePage() throws Exception {
+        cluster.announce("catalog-2.4.2");
+        cluster.announce("catalog-2.5.1");
+        open("catalog");
+        browser.awaitText("#versions", "It waits, because it is not compatible with 2.4.2");
+        browser.awaitText("#endpoints", "another version serves");
+
+        decide("Promote", "2.4.2 gets no requests", "promoted 2.5.1");
+        decide("Roll back", "2.4.2 serves", "rolled it back");
+        decide("Resume", "2.5.1 waits", "It waits");
+    }
+
+    private static void decide(String decision, String effect, String result) {
+        browser.press(decision + " 2.5.1");
+        browser.awaitText("dialog .effects", effect);
+        browser.press(decision);
+        browser.awaitText("#versions", result);
+    }
+
+    @Test
+    void aMachineIsTakenOutAfterAWarningAndPutBack() throws Exception {
+        go("/machines");
+        browser.awaitText("#machines", "blog");
+        browser.press("Drain");
+        browser.awaitText("dialog .losses", "no endpoint left");
+        browser.press("Take out of service");
+        browser.awaitText("#machines", "out of service, safe to stop");
+
+        browser.press("Put back");
+        browser.awaitText("dialog .effects", "gets requests again");
+        browser.press("Put back");
+        Browser.until("it is back", () -> !browser.text("#machines").contains("out of service"));
+    }
+
+    @Test
+    void aClientIsBannedAndLetInAgain() throws Exception {
+        go("/bans");
+        browser.press("Ban clients");
+        browser.type("[name=addresses]", "203.0.113.7");
+        browser.press("Ban");
+        browser.awaitText("#bans", "203.0.113.7");
+        assertThat(cluster.send("GET", "bans", "")).contains("203.0.113.7", "until");
+
+        browser.press("Unban 203.0.113.7");
+        browser.press("Unban");
+        browser.awaitText("#bans", "Nobody is banned");
+    }
+
+    @Test
+    void aDrainedMachineIsOneLineOfTheStoryAndWhatItHarmsAnother() {
+        String judge = """
+                return import('/console/events.js').then(({ story }) => story([
+                  ['problem-began', 'application blog', 'operators took all its endpoints out of service'],
+                  ['application-lost', 'application blog', 'has no endpoint left'],
+                  ['endpoint-draining', 'application shop', '10.0.0.1:81 on web-1-0a1b2c3d is draining'],
+                  ['endpoint-draining', 'application blog', '10.0.0.1:80 on web-1-0a1b2c3d is draining'],
+                  ['endpoint-ejected', 'application wiki', '10.0.0.2:80 on web-2 is ejected'],
+                  ['configuration-changed', 'members/web-1', 'changed by alice'],
+                ].map(([kind, object, message]) => ({ kind, object, message, time: '2026-05-01T12:00:00Z' })))
+                  .map(line => `${line.event.kind} ${line.effects.length}`).join());""";
+
+        assertThat(browser.run(judge)).isEqualTo("application-lost 1,endpoint-ejected 0,configuration-changed 2");
+    }
+
+    @Test
+    void theBeginningOfAFailureIsShownUntilItEnds() {
+        String judge = """
+                return import('/console/events.js').then(({ summary }) => summary([%s, ...Array.from({ length: 20 }, (_, i) =>
+                  ['version-started', `application new-${i}`, `version 1.${i} started`]),
+                  ['requests-failing', 'application shop', '40 %% of the requests fail with status 500'],
+                ].map(([kind, object, message], i) => ({ kind, object, message, time: new Date(1e12 - i * 6e4).toISOString() })))
+                  .map(line => line.event.kind).join());""";
+        String newest = "version-started,".repeat(7);
+
+        assertThat(browser.run(judge.formatted("['version-started', 'application shop', 'version 2 started']")))
+                .isEqualTo(newest + "requests-failing");
+        assertThat(browser.run(judge.formatted("['requests-recovered', 'application shop', 'no more requests fail']")))
+                .isEqualTo("requests-recovered," + newest.substring(0, newest.length() - 1));
+    }
+
+    @Test
+    void aMaintenanceIsAnnouncedWithTheTimeOfTheReader() throws Exception {
+        cluster.add("closing");
+        open("closing");
+
+        browser.press("Maintenance");
+
+        browser.awaitText("dialog .effects", "closing is closed until");
+        assertThat(browser.text("dialog .effects")).containsPattern("until (\\d+ \\w+\\D+)?\\d\\d:\\d\\d$");
+        browser.press("Cancel");
+    }
+
+    @Test
+    void aChangeDoesNotOverwriteThatOfAnotherOperator() throws Exception {
+        String address = cluster.add("wiki").get(0);
+        open("wiki");
+        browser.press("Weight of " + address);
+        browser.type("dialog [name=weight]", "50");
+        browser.awaitText("dialog .effects", "weight 50 instead of 100");
+
+        cluster.send("PATCH", "config/applications/wiki", "{\"endpoints\":{\"" + address + "\":{\"weight\":20}}}");
+        browser.press("Set weight");
+
+        browser.awaitText("dialog [role=alert]", "Look at the effect again");
+        assertThat(cluster.send("GET", "config/applications/wiki", "")).contains("\"weight\":20");
+        browser.press("Set weight");
+        Browser.until("it is saved", () -> browser.text("dialog").isEmpty());
+        assertThat(cluster.send("GET", "config/applications/wiki", "")).contains("\"weight\":50");
+    }
+
+    @Test
+    void anEndpointIsFoundAndDrainedWithTheKeyboardAlone() throws Exception {
+        List<String> addresses = cluster.add("keys");
+        go("/");
+        browser.awaitText("#applications", "keys.test");
+
+        browser.keys("/", "keys.test");
+        Browser.until(
+                "only the wanted one is left",
+                () -> browser.run("return document.querySelectorAll('#applications tbody tr').length")
+                        .equals(1L));
+        tabTo("keys");
+        browser.keys(Keys.ENTER);
+        browser.awaitText("#endpoints", addresses.get(1));
+        tabTo("Drain " + addresses.get(1));
+        browser.keys(Keys.ENTER);
+        browser.awaitText("dialog .effects", "gets no new requests");
+        tabTo("Take out of service");
+        browser.keys(Keys.ENTER);
+        browser.awaitText("#endpoints", "safe to stop");
+    }
+
+    @Test
+    void aFailedRequestAppearsLiveAndLeadsToItsExplanation() throws Exception {
+        cluster.add("orders");
+        Browser.until("it is served", () -> served("orders").startsWith("HTTP/1.1 200"));
+        go("/requests?application=orders&status=5xx");
+        browser.awaitText("#requests", "No recent request fits");
+
+        assertThat(cluster.request("orders", "/broken/%3Cimg%20src=x%3E?secret=1"))
+                .isEqualTo(500);
+
+        browser.awaitText("#requests", "/broken/%3Cimg%20src=x%3E");
+        assertThat(browser.text("#requests tbody")).contains("500").doesNotContain("secret");
+        browser.click("#requests tbody button");
+        browser.awaitText("#explanation", "orders.test/ \u2192 orders");
+        browser.awaitText("#explanation", "Forwarded: to ");
+        browser.picture("explain");
+        browser.press("Close");
+    }
+
+    /** This cluster has no authority, so the answer is a refusal. */
+    @Test
+    void anAutomaticCertificateCanBeRenewedFromThePage() {
+        browser.run(
+                "return import('/console/actions.js').then(({ renew }) => renew({ name: 'a.test', 'not-after': '2030-01-01T00:00:00Z' }))");
+        browser.press("Renew now");
+        browser.awaitText("dialog [role=alert]", "orders no certificates");
+        browser.press("Cancel");
+    }
+
+    /** Each page is checked in both colour schemes and in both sizes, though not in all four pairs. */
+    @ParameterizedTest
+    @CsvSource({"1280, light", "390, dark"})
+    void noPageHasBarriersOrScrollsSideways(int width, String colours) throws Exception {
+        String name = "a-name-that-is-longer-than-the-screen-of-a-phone-is-wide";
+        cluster.add(name);
+        open(name);
+        browser.size(width, 900, width < 500);
+        browser.preferColours(colours);
+        try {
+            for (String page : List.of(
+                    "",
+                    "apps/" + name,
+                    "apps/" + name + "/edit",
+                    "add",
+                    "problems",
+                    "machines/add",
+                    "requests",
+                    "events",
+                    "certificates",
+                    "tokens",
+                    "bans")) {
+                go("/" + page);
+                browser.picture(colours + "-" + page.replace('/', '-'));
+                assertThat(browser.barriers()).as(page).isEmpty();
+                assertThat((Long) browser.run("return document.documentElement.scrollWidth"))
+                        .as(page)
+                        .isLessThanOrEqualTo(width);
+            }
+        } finally {
+            browser.size(1280, 1000, false);
+            browser.preferColours("light");
+        }
+    }
+
+    @Test
+    void textOfMembersAndOperatorsIsNoMarkup() throws Exception {
+        cluster.add("text");
+        cluster.send(
+                "PATCH",
+                "config/applications/text?comment=%3Cimg%20src=x%20onerror=document.title='owned'%3E",
+                "{\"maintenance\":{\"message\":\"" + MARKUP + "\"}}");
+
+        go("/apps/text");
+        browser.awaitText(".hero", MARKUP);
+        go("/events");
+        browser.awaitText("#events", MARKUP);
+        go("/apps/blog");
+        browser.awaitText("#endpoints", MARKUP);
+
+        assertThat(browser.run("return document.title")).isNotEqualTo("owned");
+    }
+
+    private static String served(String application) {
+        return served(application, "");
+    }
+
+    private static String served(String application, String headers) {
+        try {
+            return cluster.response(application, "/", headers);
+        } catch (IOException e) {
+            return e.toString();
+        }
+    }
+
+    /** Loads a page anew, and waits for its data. */
+    private static void go(String address) {
+        browser.open(cluster.url() + "?" + System.nanoTime() + "#" + address);
+        Browser.until(
+                "it is loaded",
+                () -> !browser.text("h1").isEmpty() && !browser.text("main").contains("Loading"));
+    }
+
+    /** Opens an application by the link that alerts use. */
+    private static void open(String application) {
+        go(application);
+        browser.awaitText("#endpoints", "Ready");
+    }
+
+    /** Presses Tab until something with this text or label has the focus. */
+    private static void tabTo(String text) {
+        for (int i = 0; i < 60; i++) {
+            browser.keys(Keys.TAB);
+            Object focus =
+                    browser.run("const e = document.activeElement; return (e.ariaLabel || e.innerText || '').trim()");
+            if (String.valueOf(focus).startsWith(text)) {
+                return;
+            }
+        }
+        throw new AssertionError("the keyboard does not reach " + text);
+    }
+}

@@ -1,0 +1,34 @@
+package io.scrimplb.app.monitoring.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.main.demo.Demo;
+import io.scrimplb.testing.Part;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The console at an admin address without an admin-token. */
+@Tag(Part.BROWSERS)
+class DemoConsoleIT {
+    @Test
+    void aLocalUserOnlyLooksAndTheLinkOfTheDemoMakesAnOperator() throws Exception {
+        StringWriter said = new StringWriter();
+        try (Browser browser = Browser.start();
+                Demo demo = Demo.startOnAnyPorts(new PrintWriter(said))) {
+            Matcher link = Pattern.compile("console +((http\\S+)#\\S+)").matcher(said.toString());
+            assertThat(link.find()).isTrue();
+
+            browser.open(link.group(2));
+            browser.awaitText("footer", "You are local (viewer)");
+            browser.click("footer a");
+            browser.awaitText("#login", "scrimp console");
+
+            browser.open(link.group(1));
+            browser.awaitText("footer", "You are console (operator)");
+        }
+    }
+}

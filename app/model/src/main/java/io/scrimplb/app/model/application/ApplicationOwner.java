@@ -1,0 +1,36 @@
+package io.scrimplb.app.model.application;
+
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.QuotedText;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The tenant to which an operator has given the name of an application: the one that offers it at this domain and port. At least
+ * one of them is present.
+ */
+public record ApplicationOwner(Optional<String> domain, Optional<Integer> port) {
+    private static final Pattern TEXT = Pattern.compile("([^:]*)(?::([1-9][0-9]{0,4}))?");
+
+    /** Reads {@code DOMAIN}, {@code DOMAIN:PORT} or {@code :PORT}. */
+    public static ApplicationOwner parse(String text) throws BadValueException {
+        Matcher parts = TEXT.matcher(text);
+        if (text.isEmpty() || !parts.matches()) {
+            throw new BadValueException(
+                    "must be a domain, a port or both, such as blog.example.com, :5432 or blog.example.com:8443, not "
+                            + QuotedText.quote(text));
+        }
+        // Qualified names show a wildcard without its star.
+        String domain = parts.group(1).startsWith(".") ? "*" + parts.group(1) : parts.group(1);
+        return new ApplicationOwner(
+                domain.isEmpty() ? Optional.empty() : Optional.of(NetworkTypes.DOMAIN.parse(domain)),
+                parts.group(2) == null ? Optional.empty() : Optional.of(NetworkTypes.PORT.parse(parts.group(2))));
+    }
+
+    @Override
+    public String toString() {
+        return domain.orElse("") + port.map(number -> ":" + number).orElse("");
+    }
+}

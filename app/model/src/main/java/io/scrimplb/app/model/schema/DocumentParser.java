@@ -1,0 +1,210 @@
+package io.scrimplb.app.model.schema;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonFactoryBuilder;
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.json.JsonReadFeature;
+import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
+import com.fasterxml.jackson.dataformat.yaml.YAMLParser;
+import io.scrimplb.seed.io.JsonErrorText;
+import io.scrimplb.seed.io.JsonLimits;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.yaml.snakeyaml.error.Mark;
+import org.yaml.snakeyaml.error.MarkedYAMLException;
+
+/** Parses JSON with comments, or YAML. Reports syntax errors and duplicate keys as problems. Not thread-safe. */
+public final class DocumentParser {
+    /** Limits the recursion. No useful file is nested this deep. */
+    static final int MAX_DEPTH = 50;
+
+    /** Messages of the YAML parser that users may not understand, and what to say instead. */
+    private static final Map<String, String> YAML_ERRORS = Map.of(
+            "mapping values are not allowed here",
+            "unexpected ':'; check the indentation, or put the value in quotes",
+            "expected <block end>",
+            "the indentation does not match the lines above",
+            "found character '\\t(TAB)'",
+            "unexpected tab; indent with spaces",
+            "found character",
+            "a value cannot start with this character; put it in quotes",
+            "found unexpected end of stream",
+            "a string has no closing quote",
+            "could not find expected ':'",
+            "expected ':' after a key");
+
+    private final String name;
+    private final ProblemList problems;
+    private final StreamReadConstraints limits;
+
+    /**
+     * For a document that others may have written, within {@link JsonLimits#SETTINGS_TOKENS}.
+     *
+     * @param name name of the file, for messages
+     */
+    public DocumentParser(String name, ProblemList problems) {
+        this(name, problems, JsonLimits.tokens(JsonLimits.SETTINGS_TOKENS).build());
+    }
+
+    private DocumentParser(String name, ProblemList problems, StreamReadConstraints limits) {
+        this.name = name;
+        this.problems = problems;
+        this.limits = limits;
+    }
+
+    /** For the configuration of this process itself, which may be of any size. */
+    public static DocumentParser unlimited(String name, ProblemList problems) {
+        return new DocumentParser(name, problems, StreamReadConstraints.defaults());
+    }
+
+    /** Whether the name ends in {@code .yaml} or {@code .yml}. All other files are JSON. */
+    public static boolean isYaml(String fileName) {
+        String lower = fileName.toLowerCase(Locale.ROOT);
+        return lower.endsWith(".yaml") || lower.endsWith(".yml");
+    }
+
+    /** Parses a document. Returns empty if its syntax is wrong, which is reported. */
+    public Optional<ConfigNode> parse(String text, boolean yaml) {
+        JsonFactory factory = yaml
+                ? new YAMLFactory()
+                : new JsonFactoryBuilder()
+                        .enable(JsonReadFeature.ALLOW_JAVA_COMMENTS)
+                        .build();
+        factory.setStreamReadConstraints(limits);
+        try (JsonParser parser = factory.createParser(text)) {
+            JsonToken first = parser.nextToken();
+            if (first == null) {
+                problems.add(
+                        new ValueOrigin.InFile(name, 1, 1),
+                        "",
+                        yaml ? "the file is empty" : "the file is empty; write at least {}");
+                return Optional.empty();
+            }
+            ConfigNode root = node(parser, 1);
+            if (parser.nextToken() != null) {
+                problems.add(here(parser), "", "unexpected text after the end of the document; remove it");
+                return Optional.empty();
+            }
+            return Optional.of(root);
+        } catch (TooDeep deep) {
+            problems.add(deep.origin, "", "is nested more than " + MAX_DEPTH + " levels deep");
+            return Optional.empty();
+        } catch (JsonProcessingException bad) {
+            reportSyntaxError(bad, yaml);
+            return Optional.empty();
+        } catch (IOException impossible) {
+            throw new IllegalStateException("reading from memory failed", impossible);
+        }
+    }
+
+    private ConfigNode node(JsonParser parser, int depth) throws IOException {
+        ValueOrigin origin = here(parser);
+        if (depth > MAX_DEPTH) {
+            throw new TooDeep(origin);
+        }
+        if (parser instanceof YAMLParser yaml && yaml.isCurrentAlias()) {
+            // The message leaves out the name: it may be a secret that starts with a star.
+            problems.add(
+                    origin,
+                    "",
+                    "YAML aliases (*name) are not supported; write the value, in quotes if it starts with *");
+            return new ConfigNode.Scalar(origin, ConfigNode.Kind.REPORTED, "");
+        }
+        return switch (parser.currentToken()) {
+            case START_OBJECT -> mapping(parser, origin, depth);
+            case START_ARRAY -> sequence(parser, origin, depth);
+            case VALUE_NULL -> new ConfigNode.Scalar(origin, ConfigNode.Kind.NULL, "null");
+            case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT ->
+                new ConfigNode.Scalar(origin, ConfigNode.Kind.NUMBER, parser.getText());
+            // In YAML 1.1, 'off' is a boolean. Here it is a value of some keys.
+            case VALUE_TRUE, VALUE_FALSE ->
+                new ConfigNode.Scalar(
+                        origin,
+                        parser.getText().toLowerCase(Locale.ROOT).matches("true|false")
+                                ? ConfigNode.Kind.BOOLEAN
+                                : ConfigNode.Kind.TEXT,
+                        parser.getText());
+            default -> new ConfigNode.Scalar(origin, ConfigNode.Kind.TEXT, parser.getText());
+        };
+    }
+
+    private ConfigNode mapping(JsonParser parser, ValueOrigin origin, int depth) throws IOException {
+        Map<String, ConfigNode.Entry> entries = new LinkedHashMap<>();
+        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+            String key = parser.currentName();
+            ValueOrigin keyOrigin = here(parser);
+            parser.nextToken();
+            ConfigNode value = node(parser, depth + 1);
+            ConfigNode.Entry earlier = entries.putIfAbsent(key, new ConfigNode.Entry(keyOrigin, value));
+            if (earlier != null) {
+                problems.add(
+                        keyOrigin, QuotedText.line(key), "duplicate key; it is already set at " + earlier.keyOrigin());
+            }
+        }
+        return new ConfigNode.Mapping(origin, entries);
+    }
+
+    private ConfigNode sequence(JsonParser parser, ValueOrigin origin, int depth) throws IOException {
+        List<ConfigNode> elements = new ArrayList<>();
+        while (parser.nextToken() != JsonToken.END_ARRAY) {
+            elements.add(node(parser, depth + 1));
+        }
+        return new ConfigNode.Sequence(origin, elements);
+    }
+
+    private ValueOrigin here(JsonParser parser) {
+        return at(parser.currentTokenLocation());
+    }
+
+    /** @param location null if the parser does not tell, as for a number with a thousand digits */
+    private ValueOrigin at(@Nullable JsonLocation location) {
+        return location == null
+                ? new ValueOrigin.InFile(name, 0, 0)
+                : new ValueOrigin.InFile(name, Math.max(1, location.getLineNr()), Math.max(1, location.getColumnNr()));
+    }
+
+    private void reportSyntaxError(JsonProcessingException bad, boolean yaml) {
+        if (!(bad.getCause() instanceof MarkedYAMLException marked) || marked.getProblem() == null) {
+            problems.add(
+                    at(bad.getLocation()), "", "not valid " + (yaml ? "YAML: " : "JSON: ") + JsonErrorText.text(bad));
+            return;
+        }
+        // The other lines of the message quote the document, which may contain secrets.
+        String problem = marked.getProblem().lines().findFirst().orElse("unreadable");
+        String message = YAML_ERRORS.entrySet().stream()
+                .filter(known -> problem.startsWith(known.getKey()))
+                .max(Comparator.comparingInt(known -> known.getKey().length()))
+                .map(Map.Entry::getValue)
+                .orElse(problem.replace("<stream end>", "the end of the file"));
+        Mark mark = marked.getProblemMark();
+        problems.add(
+                mark == null
+                        ? at(bad.getLocation())
+                        : new ValueOrigin.InFile(name, mark.getLine() + 1, mark.getColumn() + 1),
+                "",
+                "not valid YAML: " + message);
+    }
+
+    /** Ends the recursion. */
+    private static final class TooDeep extends IOException {
+        private static final long serialVersionUID = 1;
+
+        private final transient ValueOrigin origin;
+
+        TooDeep(ValueOrigin origin) {
+            super("too deep", null);
+            this.origin = origin;
+        }
+    }
+}

@@ -1,0 +1,206 @@
+package io.scrimplb.app.model.schema;
+
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.membership.AddressRange;
+import io.scrimplb.membership.PortRange;
+import java.net.IDN;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Types for ports, addresses and domains. Host names are never resolved. */
+public final class NetworkTypes {
+    /** RFC 1035, section 2.3.4. */
+    private static final int MAX_DOMAIN_CHARACTERS = 253;
+
+    private static final int HIGHEST_PORT = 65535;
+    private static final Pattern DIGITS = Pattern.compile("[0-9]{1,5}");
+    private static final Pattern RANGE = Pattern.compile("([0-9]{1,5}) ?- ?([0-9]{1,5})");
+    private static final String OCTET = "(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
+    private static final Pattern IPV4 = Pattern.compile(OCTET + "(?:\\." + OCTET + "){3}");
+    private static final Pattern IPV6 = Pattern.compile("[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*(?:%[A-Za-z0-9_.-]{1,32})?");
+    private static final String LABEL = "[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?";
+    private static final Pattern HOST = Pattern.compile(LABEL + "(?:\\." + LABEL + ")*");
+    private static final List<String> RESOLVERS =
+            List.of("auto", "ipv4", "ipv6", "interface:NAME", "static:ADDR", "ec2", "dummy");
+
+    public static final ScalarType<Integer> PORT = port(1);
+
+    /** A port to listen on; 0 lets the system choose a free one. */
+    public static final ScalarType<Integer> BIND_PORT = port(0);
+
+    public static final ScalarType<PortRange> PORT_RANGE = new ScalarType<>("port or range", text -> {
+        Matcher matcher = RANGE.matcher(text);
+        if (!matcher.matches()) {
+            int only = PORT.parse(text);
+            return PortRange.of(only);
+        }
+        int first = PORT.parse(matcher.group(1));
+        int last = PORT.parse(matcher.group(2));
+        if (last < first) {
+            throw new BadValueException(
+                    "the range " + QuotedText.quote(text) + " ends before it starts; write " + last + "-" + first);
+        }
+        return new PortRange(first, last);
+    });
+
+    public static final ScalarType<InetAddress> ADDRESS = new ScalarType<>(
+            "address",
+            text -> literal(text)
+                    .orElseThrow(() ->
+                            new BadValueException("must be an IPv4 or IPv6 address such as 10.0.0.7 or fd00::7, not "
+                                    + QuotedText.quote(text))));
+
+    public static final ScalarType<HostPort> HOST_PORT = new ScalarType<>("host:port", text -> hostPort(text, PORT));
+
+    /** Kept as written, because the default port depends on where it is used. */
+    public static final ScalarType<String> HOST_OPTIONAL_PORT = new ScalarType<>("host or host:port", text -> {
+        String bare = bare(text).toLowerCase(Locale.ROOT);
+        if (literal(text).isEmpty() && !HOST.matcher(bare).matches()) {
+            hostPort(text, PORT);
+        }
+        return text;
+    });
+
+    /** Empty for {@code off}. */
+    public static final ScalarType<Optional<HostPort>> ADMIN_ADDRESS = new ScalarType<>(
+            "host:port or off",
+            text -> text.equalsIgnoreCase("off") ? Optional.empty() : Optional.of(hostPort(text, BIND_PORT)));
+
+    public static final ScalarType<AddressRange> NETWORK = new ScalarType<>(
+            "network",
+            text -> AddressRange.parse(text)
+                    .orElseThrow(() -> new BadValueException(
+                            "must be a network such as 10.0.0.0/8 or fd00::/8, not " + QuotedText.quote(text))));
+
+    /** A domain name, or a wildcard such as {@code *.example.com}. */
+    public static final ScalarType<String> DOMAIN = new ScalarType<>("domain", NetworkTypes::domain);
+
+    /** A domain name without a wildcard. */
+    public static final ScalarType<String> EXACT_DOMAIN = new ScalarType<>("host name", text -> {
+        String name = domain(text);
+        if (name.startsWith("*")) {
+            throw new BadValueException("must be a single name without *, not " + QuotedText.quote(text));
+        }
+        return name;
+    });
+
+    /** A host name with an optional port, for the header {@code Host}. */
+    public static final ScalarType<String> HOST_HEADER = new ScalarType<>("host name", text -> {
+        String name = text.replaceFirst(":[0-9]{1,5}$", "");
+        return EXACT_DOMAIN.parse(name) + text.substring(name.length());
+    });
+
+    public static final ScalarType<String> RESOLVER = new ScalarType<>(String.join(" | ", RESOLVERS), text -> {
+        int colon = text.indexOf(':');
+        String kind = (colon < 0 ? text : text.substring(0, colon)).toLowerCase(Locale.ROOT);
+        String argument = colon < 0 ? "" : text.substring(colon + 1);
+        return switch (kind) {
+            case "interface" -> "interface:" + interfaceName(argument);
+            case "static" -> "static:" + ADDRESS.parse(argument).getHostAddress();
+            case "auto", "ipv4", "ipv6", "ec2", "dummy" -> {
+                if (colon >= 0) {
+                    throw new BadValueException(
+                            "the resolver " + kind + " has no argument; remove the colon and the text after it");
+                }
+                yield kind;
+            }
+            default -> throw unknownResolver(text, kind);
+        };
+    });
+
+    private NetworkTypes() {}
+
+    /** Whether a host can only be this machine. Judges by its name and does not ask a name server. */
+    public static boolean isLoopback(String host) {
+        return host.equalsIgnoreCase("localhost")
+                || literal(host).filter(InetAddress::isLoopbackAddress).isPresent();
+    }
+
+    private static String interfaceName(String argument) throws BadValueException {
+        if (argument.isBlank()) {
+            throw new BadValueException("add the name of the interface, as in interface:eth0");
+        }
+        return argument;
+    }
+
+    private static BadValueException unknownResolver(String text, String kind) {
+        String hint = Suggestion.closest(kind, List.of("auto", "ipv4", "ipv6", "interface", "static", "ec2", "dummy"))
+                .map(found -> " (did you mean \"" + found + "\"?)")
+                .orElse("; use one of " + String.join(", ", RESOLVERS));
+        return new BadValueException("unknown resolver " + QuotedText.quote(text) + hint);
+    }
+
+    private static ScalarType<Integer> port(int lowest) {
+        return new ScalarType<>(lowest == 0 ? "port (0: any free one)" : "port", text -> {
+            if (DIGITS.matcher(text).matches()) {
+                int port = Integer.parseInt(text);
+                if (port >= lowest && port <= HIGHEST_PORT) {
+                    return port;
+                }
+            }
+            throw new BadValueException(
+                    "must be a port from " + lowest + " to " + HIGHEST_PORT + ", not " + QuotedText.quote(text));
+        });
+    }
+
+    /** An IP address, with or without brackets. Empty if the text is something else. */
+    private static Optional<InetAddress> literal(String text) {
+        String bare = bare(text);
+        if (!IPV4.matcher(bare).matches() && !IPV6.matcher(bare).matches()) {
+            return Optional.empty();
+        }
+        try {
+            // The patterns match only IP addresses, so this does not ask a name server.
+            return Optional.of(InetAddress.getByName(bare));
+        } catch (UnknownHostException notAnAddress) {
+            return Optional.empty();
+        }
+    }
+
+    private static String bare(String text) {
+        return text.startsWith("[") && text.endsWith("]") ? text.substring(1, text.length() - 1) : text;
+    }
+
+    private static HostPort hostPort(String text, ScalarType<Integer> portType) throws BadValueException {
+        int colon = text.lastIndexOf(':');
+        String host = colon < 0 ? "" : text.substring(0, colon);
+        boolean ambiguous = host.indexOf(':') >= 0 && !host.startsWith("[");
+        String folded = bare(host).toLowerCase(Locale.ROOT);
+        if (ambiguous || (literal(host).isEmpty() && !HOST.matcher(folded).matches())) {
+            throw new BadValueException(
+                    "must be host:port such as 10.0.0.7:8080 or [fd00::7]:8080, not " + QuotedText.quote(text));
+        }
+        return new HostPort(bare(host), portType.parse(text.substring(colon + 1)));
+    }
+
+    private static String domain(String text) throws BadValueException {
+        if (text.equals("*")) {
+            throw new BadValueException("\"*\" is not a domain; leave the list empty to allow any host");
+        }
+        boolean wildcard = text.startsWith("*.");
+        String name = wildcard ? text.substring(2) : text;
+        if (name.endsWith(".")) {
+            name = name.substring(0, name.length() - 1);
+        }
+        try {
+            // Most names need no conversion, whose tables take long to load.
+            name = (HOST.matcher(name).matches() ? name : IDN.toASCII(name, IDN.ALLOW_UNASSIGNED))
+                    .toLowerCase(Locale.ROOT);
+        } catch (IllegalArgumentException bad) {
+            name = "";
+        }
+        if (name.length() > MAX_DOMAIN_CHARACTERS || !HOST.matcher(name).matches()) {
+            throw new BadValueException("must be a domain such as www.example.com or *.example.com, not "
+                    + QuotedText.quote(text)
+                    + (text.contains("://") || text.contains("/") || text.contains(":")
+                            ? "; leave out scheme, port and path"
+                            : ""));
+        }
+        return wildcard ? "*." + name : name;
+    }
+}

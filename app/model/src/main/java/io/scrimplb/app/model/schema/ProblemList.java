@@ -1,0 +1,63 @@
+package io.scrimplb.app.model.schema;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/** Collects problems, so that a user sees all of them at once. Not thread-safe. */
+public final class ProblemList {
+    /** A broken file must not fill the terminal. */
+    static final int MAX_PROBLEMS = 100;
+
+    private final List<ConfigProblem> problems = new ArrayList<>();
+    private int omitted;
+
+    public void add(ValueOrigin origin, String path, String message) {
+        if (problems.size() == MAX_PROBLEMS) {
+            omitted++;
+            return;
+        }
+        problems.add(new ConfigProblem(origin, path, message));
+    }
+
+    /** Adds a problem with the value of a key. */
+    public void add(Values values, Key<?> key, String message) {
+        add(values.origin(key), values.path(key), message);
+    }
+
+    /** Whether further problems are only counted, so that nobody has to find good words for them. */
+    boolean isFull() {
+        return problems.size() == MAX_PROBLEMS;
+    }
+
+    public boolean isEmpty() {
+        return problems.isEmpty();
+    }
+
+    /** Problems in files in the order of their lines, then all others. */
+    public List<ConfigProblem> list() {
+        List<ConfigProblem> sorted = new ArrayList<>(problems);
+        sorted.sort(Comparator.comparing(
+                        (ConfigProblem problem) -> problem.origin() instanceof ValueOrigin.InFile ? 0 : 1)
+                .thenComparingInt(problem -> problem.origin() instanceof ValueOrigin.InFile in ? in.line() : 0)
+                .thenComparingInt(problem -> problem.origin() instanceof ValueOrigin.InFile in ? in.column() : 0));
+        if (omitted > 0) {
+            sorted.add(more(omitted));
+        }
+        return List.copyOf(sorted);
+    }
+
+    /** At most {@value #MAX_PROBLEMS} problems, and the number of further ones. */
+    public static List<ConfigProblem> shortened(List<ConfigProblem> all) {
+        if (all.size() <= MAX_PROBLEMS) {
+            return all;
+        }
+        List<ConfigProblem> first = new ArrayList<>(all.subList(0, MAX_PROBLEMS));
+        first.add(more(all.size() - MAX_PROBLEMS));
+        return first;
+    }
+
+    private static ConfigProblem more(int omitted) {
+        return new ConfigProblem(ValueOrigin.DEFAULT, "", "and " + omitted + " more problems");
+    }
+}

@@ -1,0 +1,279 @@
+package io.scrimplb.app.model.schema;
+
+import io.scrimplb.app.model.schema.ConfigNode.Kind;
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.schema.ConfigNode.Scalar;
+import io.scrimplb.app.model.schema.ConfigNode.Sequence;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.MapType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Converts a document to values: applies defaults, collects all problems, and lists the effective values in the order
+ * of the schema. Not thread-safe.
+ */
+public final class SchemaReader {
+    /** The key with which a JSON file tells editors its schema. It has no effect here. */
+    public static final String SCHEMA_KEY = "$schema";
+
+    /** A longer value, such as an error page, is shown by its beginning. */
+    private static final int MAX_SHOWN_CHARS = 4096;
+
+    private final ProblemList problems;
+    private final TypeChoice types;
+    private final List<EffectiveValue> effective = new ArrayList<>();
+
+    /** Chooses the type of a key whose type is not fixed. */
+    @FunctionalInterface
+    public interface TypeChoice {
+        /**
+         * The type to read a key with.
+         *
+         * @param siblings values of the keys that come before it in the same object
+         */
+        ValueType<?> typeOf(Key<?> key, Values siblings);
+    }
+
+    public SchemaReader(ProblemList problems, TypeChoice types) {
+        this.problems = problems;
+        this.types = types;
+    }
+
+    /** The values that were read so far. */
+    public List<EffectiveValue> effective() {
+        return effective;
+    }
+
+    /**
+     * Reads an object.
+     *
+     * @param path full name of the object; empty for the whole document
+     * @return empty if the node is not an object, which is reported
+     */
+    public Optional<Values> read(ObjectType type, ConfigNode node, String path) {
+        if (node instanceof Mapping mapping) {
+            return Optional.of(object(type, mapping, path));
+        }
+        if (node instanceof Scalar && !isReported(node) && type.shorthand().isPresent()) {
+            String key = type.shorthand().get().name();
+            return Optional.of(object(type, Mapping.of(node.origin(), Map.of(key, node)), path));
+        }
+        if (!isReported(node)) {
+            problems.add(node.origin(), path, "expected an object { … }, not " + node.label());
+        }
+        return Optional.empty();
+    }
+
+    private Values object(ObjectType type, Mapping mapping, String path) {
+        reportUnknownKeys(type, mapping, path);
+        Values values = new Values(path, mapping.origin());
+        for (Key<?> key : type.keys()) {
+            Optional<ConfigNode> written = find(key, mapping, path);
+            written.ifPresent(node -> values.written(key, node));
+            member(key, types.typeOf(key, values), written, values);
+        }
+        type.rule().apply(values).ifPresent(fault -> problems.add(mapping.origin(), path, fault));
+        return values;
+    }
+
+    private void member(Key<?> key, ValueType<?> type, Optional<ConfigNode> written, Values values) {
+        String path = values.path(key);
+        if (written.isPresent()) {
+            convert(type, key.secret(), written.get(), path).ifPresent(value -> values.put(key, value));
+        } else if (type instanceof ObjectType object && key.defaultText().isEmpty()) {
+            if (object.implied()) {
+                values.put(key, object(object, Mapping.empty(values.origin()), path));
+            }
+        } else if (key.required()) {
+            problems.add(values.origin(), path, "is required");
+        } else if (key.defaultText().isPresent()) {
+            convert(type, key.secret(), defaultNode(type, key.defaultText().get()), path)
+                    .ifPresent(value -> values.put(key, value));
+        } else if (!ScalarTypes.IGNORED.equals(type)) {
+            effective.add(new EffectiveValue(path, EffectiveValue.NOT_SET, ValueOrigin.DEFAULT));
+            if (type instanceof ListType<?>) {
+                values.put(key, List.of());
+            } else if (type instanceof MapType<?>) {
+                values.put(key, Map.of());
+            }
+        }
+    }
+
+    private static ConfigNode defaultNode(ValueType<?> type, String text) {
+        return type instanceof ListType<?>
+                ? Sequence.ofCommaSeparated(text, ValueOrigin.DEFAULT)
+                : new Scalar(ValueOrigin.DEFAULT, Kind.TEXT, text);
+    }
+
+    private Optional<?> convert(ValueType<?> type, boolean secret, ConfigNode node, String path) {
+        if (isReported(node)) {
+            return Optional.empty();
+        }
+        if (type instanceof ObjectType object) {
+            return read(object, node, path);
+        }
+        if (type instanceof ListType<?> list) {
+            return list(list, secret, node, path);
+        }
+        if (type instanceof MapType<?> map) {
+            return map(map, secret, node, path);
+        }
+        ScalarType<?> scalarType = (ScalarType<?>) type;
+        Optional<?> value = scalar(scalarType, node, path);
+        value.ifPresent(valid -> effective.add(new EffectiveValue(
+                path,
+                secret ? QuotedText.MASK : shown(scalarType, ((Scalar) node).text()),
+                node.origin(),
+                secret ? ((Scalar) node).text().hashCode() : 0)));
+        return value;
+    }
+
+    private static String shown(ScalarType<?> type, String text) {
+        if (text.length() > MAX_SHOWN_CHARS) {
+            // The hash shows whether it has changed.
+            return "%s… (%d characters, hash %08x)"
+                    .formatted(QuotedText.printable(text.substring(0, 60)), text.length(), text.hashCode());
+        }
+        return QuotedText.printable(type.equals(ScalarTypes.URL) ? ScalarTypes.withoutQuery(text) : text);
+    }
+
+    private Optional<?> list(ListType<?> type, boolean secret, ConfigNode node, String path) {
+        boolean scalars = type.element() instanceof ScalarType<?>;
+        List<ConfigNode> elements;
+        if (node instanceof Sequence sequence) {
+            elements = sequence.elements();
+        } else if (type.single() && (scalars ? node instanceof Scalar : node instanceof Mapping)) {
+            elements = List.of(node);
+        } else {
+            problems.add(node.origin(), path, "expected a list of " + type.label() + " [ … ], not " + node.label());
+            return Optional.empty();
+        }
+        List<Object> converted = new ArrayList<>();
+        for (int i = 0; i < elements.size(); i++) {
+            ConfigNode element = elements.get(i);
+            String elementPath = path + "[" + i + "]";
+            Optional<?> value = isReported(element)
+                    ? Optional.empty()
+                    : type.element() instanceof ScalarType<?> scalarType
+                            ? scalar(scalarType, element, elementPath)
+                            : convert(type.element(), secret, element, elementPath);
+            value.ifPresent(converted::add);
+        }
+        if (converted.size() != elements.size()) {
+            return Optional.empty();
+        }
+        if (scalars || elements.isEmpty()) {
+            effective.add(new EffectiveValue(
+                    path,
+                    secret ? QuotedText.MASK : converted.toString(),
+                    node.origin(),
+                    secret ? converted.toString().hashCode() : 0));
+        }
+        return Optional.of(List.copyOf(converted));
+    }
+
+    private Optional<?> map(MapType<?> type, boolean secret, ConfigNode node, String path) {
+        if (!(node instanceof Mapping mapping)) {
+            problems.add(node.origin(), path, "expected an object { … }, not " + node.label());
+            return Optional.empty();
+        }
+        Map<String, Object> converted = new LinkedHashMap<>();
+        mapping.entries().forEach((written, entry) -> {
+            String name = Values.join(path, QuotedText.line(written));
+            Optional<?> key = scalar(type.name(), Scalar.of(entry.keyOrigin(), written), name);
+            Optional<?> read = type.value() instanceof ScalarType<?> scalarType && !isReported(entry.value())
+                    ? scalar(scalarType, entry.value(), name)
+                    : convert(type.value(), secret, entry.value(), name);
+            read.ifPresent(value -> key.ifPresent(valid -> converted.put((String) valid, value)));
+            if (secret) {
+                effective.add(new EffectiveValue(
+                        name,
+                        QuotedText.MASK,
+                        entry.value().origin(),
+                        read.toString().hashCode()));
+            }
+        });
+        return converted.size() == mapping.entries().size()
+                ? Optional.of(Collections.unmodifiableMap(converted))
+                : Optional.empty();
+    }
+
+    private Optional<?> scalar(ScalarType<?> type, ConfigNode node, String path) {
+        String expected = "expected " + type.label() + ", not ";
+        if (!(node instanceof Scalar scalar) || scalar.kind() == Kind.NULL) {
+            problems.add(node.origin(), path, expected + node.label());
+            return Optional.empty();
+        }
+        boolean booleanAllowed = type.equals(ScalarTypes.BOOLEAN) || type.equals(ScalarTypes.IGNORED);
+        if (scalar.kind() == Kind.BOOLEAN && !booleanAllowed) {
+            problems.add(node.origin(), path, expected + scalar.text() + "; put it in quotes if it is a string");
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(type.parse(scalar.text()));
+        } catch (BadValueException bad) {
+            problems.add(node.origin(), path, bad.reason());
+            return Optional.empty();
+        }
+    }
+
+    private void reportUnknownKeys(ObjectType type, Mapping mapping, String path) {
+        List<String> known = new ArrayList<>();
+        type.keys().forEach(key -> known.add(key.name()));
+        mapping.entries().forEach((written, entry) -> {
+            boolean forEditors = path.isEmpty() && written.equals(SCHEMA_KEY);
+            if (!forEditors && type.keys().stream().noneMatch(key -> key.matches(written))) {
+                if (problems.isFull()) {
+                    // Good words take time, and a request to the admin API may have many thousand unknown keys.
+                    problems.add(entry.keyOrigin(), path, "unknown key");
+                    return;
+                }
+                String hint = Suggestion.advice(written)
+                        .map(advice -> "; " + advice)
+                        .orElseGet(() -> Suggestion.hint(written, known));
+                String all = known.isEmpty() ? "; this object has no keys" : "; use one of " + String.join(", ", known);
+                problems.add(
+                        entry.keyOrigin(),
+                        Values.join(path, QuotedText.line(written)),
+                        "unknown key" + (hint.isEmpty() ? all : hint));
+            }
+        });
+    }
+
+    /** Finds a key by its name or an alias. A null counts as not written, so that the default applies. */
+    private Optional<ConfigNode> find(Key<?> key, Mapping mapping, String path) {
+        Optional<ConfigNode> found = Optional.empty();
+        for (Map.Entry<String, ConfigNode.Entry> entry : mapping.entries().entrySet()) {
+            if (!key.matches(entry.getKey())) {
+                continue;
+            }
+            String writtenPath = Values.join(path, entry.getKey());
+            if (found.isPresent()) {
+                problems.add(
+                        entry.getValue().keyOrigin(),
+                        writtenPath,
+                        "is another name for a key that is set here too; keep \"" + key.name() + "\"");
+            }
+            ConfigNode value = entry.getValue().value();
+            boolean isNull = value instanceof Scalar scalar && scalar.kind() == Kind.NULL;
+            if (isNull && key.protects()) {
+                // A template may have left it blank. Going on without it would let anybody in.
+                problems.add(value.origin(), writtenPath, ScalarTypes.EMPTY);
+            } else if (!isNull) {
+                found = Optional.of(value);
+            }
+        }
+        return found;
+    }
+
+    private static boolean isReported(ConfigNode node) {
+        return node instanceof Scalar scalar && scalar.kind() == Kind.REPORTED;
+    }
+}

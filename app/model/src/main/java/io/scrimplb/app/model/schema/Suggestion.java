@@ -1,0 +1,114 @@
+package io.scrimplb.app.model.schema;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** Finds the known word that a misspelt word most likely stands for. */
+public final class Suggestion {
+    /** Longer words get no suggestion, which also limits the work. */
+    private static final int MAX_CHARACTERS = 100;
+    /** Shorter words are part of too many others to suggest them. */
+    private static final int MIN_PART_CHARACTERS = 4;
+
+    /** What to do about keys that other proxies have, that belong elsewhere, or that were removed. Each line has keys, a colon, and the advice. */
+    private static final String ADVICE = """
+        redir redirect return: use "respond" in an entry of "filters"
+        handle_path strip-prefix strip_prefix stripPrefix: use "rewrite" in an entry of "filters"; its "path": "/" strips the prefix
+        root file_server: use "files"
+        try_files: use "fallback" in "files"
+        browse autoindex: use "listing" in "files"
+        php_fastcgi fastcgi_pass: use "php" in "files"
+        encode gzip: use "compress"
+        reverse_proxy proxy_pass: use "application-port"
+        basic_auth basicauth basicAuth auth_basic: use "auth" with "users" in an entry of "filters"
+        forward_auth forwardAuth auth_request: use "logins" of the load balancer, and "auth" in an entry of "filters"
+        issuer client-id client-secret: it belongs in "oidc" of an entry of "logins"
+        redirect-uri redirect_uri redirect-url: remove it, and register https://DOMAIN/.scrimp/login/NAME/callback at the provider
+        respond rewrite allow deny auth when unless: it belongs in an entry of "filters"
+        files: it belongs to an application in a file on the machine that has the directory
+        tls-engine: remove it; since 1.0, BoringSSL does TLS wherever it loads
+        addresses-per-answer: remove it; since 1.0, an answer has 4 addresses, or 1 with the policy weighted
+        voters: remove it; without the store postgresql, "primary" names the member that adds and removes machines
+        """;
+
+    private Suggestion() {}
+
+    /** Advice for an unknown key that is no misspelling. */
+    static Optional<String> advice(String key) {
+        return advice(key, ADVICE);
+    }
+
+    /** @param table each line has words, a colon, and the advice for them */
+    public static Optional<String> advice(String key, String table) {
+        return table.lines()
+                .map(line -> line.split(": ", 2))
+                .filter(parts -> List.of(parts[0].split(" ")).contains(key))
+                .map(parts -> parts[1])
+                .findFirst();
+    }
+
+    /**
+     * The candidate with the fewest insertions, deletions, changes and swaps of neighbouring letters, at most one for
+     * every three letters. If there is none, the first candidate that starts or ends with the word, or the other way
+     * round.
+     */
+    public static Optional<String> closest(String word, Collection<String> candidates) {
+        if (word.isEmpty() || word.length() > MAX_CHARACTERS) {
+            return Optional.empty();
+        }
+        String given = fold(word);
+        int allowed = Math.max(1, given.length() / 3);
+        Optional<String> best = Optional.empty();
+        int bestDistance = allowed + 1;
+        for (String candidate : candidates) {
+            int distance = distance(given, fold(candidate));
+            if (distance < bestDistance) {
+                bestDistance = distance;
+                best = Optional.of(candidate);
+            }
+        }
+        return best.isPresent()
+                ? best
+                : candidates.stream()
+                        .filter(candidate -> partOf(given, fold(candidate)) || partOf(fold(candidate), given))
+                        .findFirst();
+    }
+
+    /** {@code " (did you mean "x"?)"}, or an empty string. */
+    public static String hint(String word, Collection<String> candidates) {
+        return closest(word, candidates)
+                .map(found -> " (did you mean \"" + found + "\"?)")
+                .orElse("");
+    }
+
+    private static String fold(String word) {
+        return word.toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    private static boolean partOf(String part, String whole) {
+        return part.length() >= MIN_PART_CHARACTERS && (whole.startsWith(part) || whole.endsWith(part));
+    }
+
+    /** The restricted Damerau-Levenshtein distance (optimal string alignment). */
+    private static int distance(String a, String b) {
+        int[][] d = new int[a.length() + 1][b.length() + 1];
+        for (int i = 0; i <= a.length(); i++) {
+            d[i][0] = i;
+        }
+        for (int j = 0; j <= b.length(); j++) {
+            d[0][j] = j;
+        }
+        for (int i = 1; i <= a.length(); i++) {
+            for (int j = 1; j <= b.length(); j++) {
+                int change = a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1;
+                d[i][j] = Math.min(Math.min(d[i - 1][j] + 1, d[i][j - 1] + 1), d[i - 1][j - 1] + change);
+                if (i > 1 && j > 1 && a.charAt(i - 1) == b.charAt(j - 2) && a.charAt(i - 2) == b.charAt(j - 1)) {
+                    d[i][j] = Math.min(d[i][j], d[i - 2][j - 2] + 1);
+                }
+            }
+        }
+        return d[a.length()][b.length()];
+    }
+}

@@ -1,0 +1,83 @@
+package io.scrimplb.app.monitoring;
+
+import io.scrimplb.app.monitoring.alert.AlertConfig;
+import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.monitoring.alert.Alerts;
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.core.process.state.SavedStates;
+import java.time.Clock;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Runs {@link Alerts} while the configuration has a webhook. Without one, they have no thread and load no class. Thread-safe. */
+public final class AlertFeature implements Feature {
+    private final Supplier<AlertConfig> config;
+
+    private final Runnable startAlerts;
+
+    private volatile Optional<Alerts> alerts = Optional.empty();
+    private boolean running;
+    private @Nullable SavedState file;
+
+    /** The parameters are those of {@link Alerts}. */
+    public AlertFeature(
+            Supplier<Optional<AdminStatus>> status,
+            Supplier<AlertConfig> config,
+            Supplier<SharedConfig> shared,
+            Peers peers,
+            SavedStates files,
+            Function<String, Worker> workers,
+            Clock clock) {
+        this.config = config;
+
+        this.startAlerts = () -> {
+            if (file == null) {
+                file = files.file("alerts.jsonl", "the end of a problem is not reported after a restart");
+            }
+            Alerts created = new Alerts(status, config, shared, peers, file, workers.apply("alerts"), clock);
+            created.start();
+            alerts = Optional.of(created);
+        };
+    }
+
+    @Override
+    public void open(FeatureContext context) {
+
+        context.onReload(this::update);
+        context.addProblems(() -> {
+            // A method reference would load the class.
+            Optional<Alerts> current = alerts;
+            return current.isEmpty() ? List.of() : current.get().problems();
+        });
+    }
+
+    @Override
+    public synchronized void start() {
+        running = true;
+        update();
+    }
+
+    private synchronized void update() {
+        boolean wanted = running && !config.get().webhooks().isEmpty();
+        if (wanted && alerts.isEmpty()) {
+            startAlerts.run();
+        } else if (!wanted && alerts.isPresent()) {
+            alerts.get().close();
+            alerts = Optional.empty();
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        running = false;
+        update();
+    }
+}

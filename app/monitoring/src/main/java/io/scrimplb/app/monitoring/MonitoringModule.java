@@ -1,0 +1,181 @@
+package io.scrimplb.app.monitoring;
+
+import io.scrimplb.app.routing.balancer.ActiveConfig;
+import io.scrimplb.app.routing.balancer.BalancerCore;
+import io.scrimplb.app.routing.balancer.BalancerExtension;
+import io.scrimplb.app.routing.balancer.ClusterMembership;
+import io.scrimplb.app.routing.balancer.FeatureModule;
+import io.scrimplb.app.routing.balancer.LoadBalancerStatus;
+import io.scrimplb.app.routing.balancer.Routing;
+
+import io.scrimplb.app.monitoring.console.ConsoleFiles;
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.monitoring.cli.DoctorCommand;
+import io.scrimplb.app.monitoring.cli.LogsCommand;
+import io.scrimplb.app.monitoring.cli.StatusCommand;
+import io.scrimplb.app.monitoring.cli.TopCommand;
+import io.scrimplb.app.monitoring.accesslog.AccessLogConfig;
+import io.scrimplb.app.monitoring.accesslog.AccessLogSchema;
+import io.scrimplb.app.monitoring.alert.AlertConfig;
+import io.scrimplb.app.monitoring.alert.AlertSchema;
+import io.scrimplb.app.core.config.ConfigSection;
+import io.scrimplb.app.monitoring.accesslog.QueuedAccessLog;
+import io.scrimplb.app.routing.status.ClusterEvent;
+import io.scrimplb.app.core.store.Configuration;
+import picocli.CommandLine.Model.CommandSpec;
+import io.scrimplb.app.core.metrics.Metrics.Descriptor;
+import io.scrimplb.app.monitoring.api.DoctorResource;
+import io.scrimplb.app.monitoring.api.FleetResources;
+import io.scrimplb.app.monitoring.api.HistoryResources;
+import io.scrimplb.app.monitoring.api.MachineResource;
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.config.TlsConfig;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.metrics.AppMetrics;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.monitoring.accesslog.RequestLogs;
+import io.scrimplb.app.monitoring.doctor.LoadBalancerChecks;
+import io.scrimplb.app.monitoring.doctor.PeerProbe;
+import io.scrimplb.app.monitoring.doctor.SeedCheck;
+import io.scrimplb.app.monitoring.report.ConfigurationChanges;
+import io.scrimplb.app.monitoring.report.EventFeed;
+import io.scrimplb.app.monitoring.report.EventLog;
+import io.scrimplb.app.monitoring.report.FailureEvents;
+import io.scrimplb.app.monitoring.report.FleetMonitor;
+import io.scrimplb.app.monitoring.report.FleetView;
+import io.scrimplb.app.monitoring.report.LocalReport;
+import io.scrimplb.app.monitoring.report.Overview;
+import io.scrimplb.app.monitoring.report.SavedHistory;
+import io.scrimplb.app.monitoring.report.TrafficHistory;
+import io.scrimplb.app.monitoring.metrics.LoadBalancerMetrics;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.proxy.ProxyEngine;
+import io.scrimplb.proxy.spec.ProxySpec;
+import java.time.Clock;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Shows what a load balancer does: metrics, the access log, history, events, alerts, the doctor and the console. */
+public final class MonitoringModule implements FeatureModule {
+    public static final Descriptor LEASES =
+            new Descriptor("scrimp_leases", "Applications that were announced with a lease.");
+
+    @Override
+    public List<ConfigSection> sections() {
+        return List.of(new AccessLogSchema(), new AlertSchema());
+    }
+
+    @Override
+    public List<String> commandNames() {
+        return List.of("status", "top", "logs", "doctor");
+    }
+
+    @Override
+    public CommandSpec command(String name, CommandContext context) {
+        return switch (name) {
+            case "status" -> new StatusCommand(context).spec();
+            case "top" -> new TopCommand(context).spec();
+            case "logs" -> new LogsCommand(context).spec();
+            case "doctor" -> new DoctorCommand(context).spec();
+            default -> FeatureModule.super.command(name, context);
+        };
+    }
+
+    @Override
+    public void addTo(BalancerCore balancer) {
+        AccessLogConfig accessLog = balancer.settings().section(AccessLogConfig.class).orElseThrow();
+        var requestLogs = new RequestLogs(QueuedAccessLog.of(accessLog, balancer.labels()::of));
+        balancer.setAccessLog(requestLogs);
+        balancer.add(requestLogs);
+        balancer.stopping().after(balancer.proxyShutdown(), requestLogs);
+
+        var events = new EventLog(balancer.clock());
+        var changes = new ConfigurationChanges(events);
+        balancer.extend(new BalancerExtension() {
+            @Override
+            public void documentsChanged(Configuration documents) {
+                changes.accept(documents);
+            }
+
+            @Override
+            public void happened(ClusterEvent event) {
+                events.add(event);
+            }
+        });
+        addReports(balancer, requestLogs, events, changes);
+    }
+
+    private static void addReports(BalancerCore balancer, RequestLogs requestLogs, EventLog events, ConfigurationChanges changes) {
+        ProxyEngine proxy = balancer.proxy();
+        LoadBalancerStatus status = balancer.status();
+        Routing routing = balancer.routing();
+        ActiveConfig config = balancer.config();
+        ClusterMembership cluster = balancer.cluster();
+        Peers peers = balancer.peers();
+        Clock clock = balancer.clock();
+        Supplier<ProxySpec> spec = balancer.control()::spec;
+        Supplier<LoadBalancerConfig> current = balancer::settings;
+
+        var history = new TrafficHistory(proxy.traffic(), clock, new FailureEvents(events, requestLogs.sampler()));
+
+        var report = new LocalReport(
+                status::now,
+                proxy.traffic(),
+                () -> EndpointProblems.reasons(proxy),
+                cluster::seedStatus,
+                requestLogs.sampler());
+        var monitor = new FleetMonitor(
+                report::status,
+                status::activity,
+                routing::isSettled,
+                events,
+                history,
+                new SavedHistory(balancer.files(), history, events, balancer.isReplacing()),
+                () -> config.shared().closed(clock.instant()),
+                Worker.named("monitor"));
+        var fleet = new FleetView(report, events, history, peers);
+        var overview = new Overview(fleet, spec, config::shared, () -> https(config.tls()));
+        var machines = new MachineResource(balancer.access(), fleet, balancer.conditions(), config::shared);
+        var eventFeed = new EventFeed(fleet);
+        var alerts = new AlertFeature(
+                () -> routing.isSettled() ? Optional.of(report.recentStatus()) : Optional.empty(),
+                () -> current.get().section(AlertConfig.class).orElseThrow(),
+                config::shared,
+                peers,
+                balancer.files(),
+                Worker::named,
+                clock);
+        var peerProbe = new PeerProbe(peers);
+        var diagnostics = new LoadBalancerChecks(
+                status::now, () -> cluster.joined().view(), current, proxy, fleet, history, spec);
+        Feature pages = Feature.onOpen(to -> {
+            register(balancer);
+            to.addResources(new FleetResources(fleet, eventFeed, overview, changes::isCurrent).all());
+            to.addResources(ConsoleFiles.resources());
+            to.addResources(new HistoryResources(fleet).all());
+            var seeds = new SeedCheck(
+                    cluster.provider(), cluster::published, current.get().pushPeriod(), clock);
+            to.addResources(List.of(DoctorResource.of("lb", diagnostics.doctor(peerProbe, seeds))));
+        });
+        balancer.add(monitor, eventFeed, fleet, alerts, peerProbe, machines, pages);
+    }
+
+    private static String https(TlsConfig tls) {
+        return tls.acme().isPresent() ? "acme" : tls.on() ? "files" : "off";
+    }
+
+    private static void register(BalancerCore balancer) {
+ Metrics metrics = balancer.metrics();
+ ProxyEngine proxy = balancer.proxy();
+        LoadBalancerMetrics.traffic(metrics, proxy.traffic(), balancer.labels()::of);
+        LoadBalancerMetrics.memory(metrics, proxy.memory());
+        metrics.gauge(AppMetrics.TUNNELS, proxy.tunnels()::count);
+        LoadBalancerMetrics.certificates(metrics, balancer.certificates()::status);
+        LoadBalancerMetrics.maintenance(metrics, () -> balancer.config().shared().closed(Instant.now()));
+        metrics.gauge(LEASES, () -> balancer.routing().registry().leases().size());
+    }
+}

@@ -1,0 +1,84 @@
+package io.scrimplb.app.monitoring.accesslog;
+
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.proxy.telemetry.AccessLog;
+import io.scrimplb.proxy.telemetry.AccessRecord;
+import io.scrimplb.proxy.telemetry.RequestSeverity;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Gives the records of requests to the access log and to {@link RequestSampler}. Thread-safe. */
+public final class RequestLogs implements AccessLog, Feature {
+    private record Tee(AccessLog first, AccessLog second) implements AccessLog {
+        @Override
+        public boolean enabled() {
+            return true;
+        }
+
+        @Override
+        public void write(AccessRecord accessRecord) {
+            first.write(accessRecord);
+            second.write(accessRecord);
+        }
+    }
+
+    private final @Nullable QueuedAccessLog accessLog;
+    private final RequestSampler sampler = new RequestSampler();
+
+    /** @param accessLog empty if it is off */
+    public RequestLogs(Optional<QueuedAccessLog> accessLog) {
+        this.accessLog = accessLog.orElse(null);
+    }
+
+    public RequestSampler sampler() {
+        return sampler;
+    }
+
+    @Override
+    public boolean enabled() {
+        return accessLog != null;
+    }
+
+    @Override
+    public @Nullable AccessLog receiver(@Nullable String application, RequestSeverity severity, boolean chosen) {
+        AccessLog kept = sampler.receiver(application, severity, chosen);
+        AccessLog written = chosen ? accessLog : null;
+        return kept == null ? written : written == null ? kept : new Tee(written, kept);
+    }
+
+    @Override
+    public void write(AccessRecord accessRecord) {
+        AccessLog written = accessLog;
+        if (written != null) {
+            written.write(accessRecord);
+        }
+    }
+
+    @Override
+    public void retain(Set<String> applications) {
+        sampler.retain(applications);
+    }
+
+    @Override
+    public void open(FeatureContext context) {
+        if (accessLog != null) {
+            accessLog.start();
+            context.onReload(accessLog::reopen);
+            context.addProblems(accessLog::problems);
+        }
+    }
+
+    /** Clients are still served, so the log goes on. */
+    @Override
+    public void release() {}
+
+    /** Writes what waits, for 2 s at most. */
+    @Override
+    public void close() {
+        if (accessLog != null) {
+            accessLog.close();
+        }
+    }
+}

@@ -1,0 +1,273 @@
+package io.scrimplb.app.monitoring.alert;
+
+import io.scrimplb.app.monitoring.alert.AlertConfig.Webhook;
+import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.seed.io.BoundedHttpClient;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads the list of problems regularly, and notifies webhooks when an incident begins and ends. The load balancers of a cluster agree on who does it.
+ * Thread-safe; never blocks.
+ */
+public final class Alerts implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Alerts.class);
+
+    private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(5);
+
+    /** Evaluations between the beginning of an incident and its alert. */
+    private static final int EVALUATIONS = 5;
+
+    /** If they take long. Each load balancer has to know who else sees an incident before one of them sends the alert. */
+    private static final int MIN_EVALUATIONS = 4;
+
+    /** With thousands of applications an evaluation takes longer, and the next one comes later. So they take about 1 % of a core. */
+    private static final int PAUSE_FACTOR = 100;
+
+    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(10);
+
+    /** How long the message of another load balancer counts. */
+    private static final Duration MESSAGE_LIFETIME = LONGEST_PAUSE.multipliedBy(3);
+
+    /** Stands for the process before this one, among the ids of the others. It sorts last, so that it is never responsible. */
+    private static final String PREDECESSOR = "\uffff";
+
+    private record Received(Collection<SharedIncident> incidents, Instant at) {}
+
+    private final Supplier<Optional<AdminStatus>> status;
+    private final Supplier<AlertConfig> config;
+    private final Supplier<SharedConfig> shared;
+
+    private final Peers peers;
+    private final SavedState file;
+    private final Topic<Collection<SharedIncident>> topic;
+    private final Worker worker;
+    private final Clock clock;
+    private final Map<String, Received> received = new ConcurrentHashMap<>();
+    private final Problems problems = new Problems();
+    private @Nullable BoundedHttpClient client;
+
+    // Used only by the worker.
+
+    private final ProblemIncidents problemIncidents = new ProblemIncidents();
+
+    private final IncidentTable table = new IncidentTable();
+    private Map<Webhook, WebhookQueue> queues = new HashMap<>();
+    private boolean sharedIncidents;
+    private long detectionNanos;
+    /** The text of the file; null until it is read. */
+    private @Nullable String saved;
+
+    /**
+     * The suppliers are asked at each evaluation.
+     *
+     * @param status empty until all applications in the cluster are known. Before, nothing is lost
+     * @param shared tells whether an incident has ended only because of maintenance
+     * @param file keeps the open incidents, so that their end is reported after a restart
+     */
+    public Alerts(
+            Supplier<Optional<AdminStatus>> status,
+            Supplier<AlertConfig> config,
+            Supplier<SharedConfig> shared,
+            Peers peers,
+            SavedState file,
+            Worker worker,
+            Clock clock) {
+        this.file = file;
+        this.status = status;
+        this.config = config;
+        this.shared = shared;
+
+        this.peers = peers;
+        this.topic = peers.topic("alerts", SharedIncident.CODEC);
+        this.worker = worker;
+        this.clock = clock;
+    }
+
+    public void start() {
+        topic.subscribe(
+                Runnable::run,
+                (from, incidents) -> received.put(
+                        from.id(),
+                        new Received(
+                                incidents.stream()
+                                        .map(one -> one.from(Reporters.name(from)))
+                                        .toList(),
+                                clock.instant())));
+        worker.every(
+                LONGEST_INTERVAL.dividedBy(EVALUATIONS),
+                this::pause,
+                () -> peers.view().ifPresent(this::evaluate));
+    }
+
+    /** Webhooks that do not take alerts, as of the last evaluation. */
+    public List<Problem> problems() {
+        return problems.get();
+    }
+
+    private Duration pause() {
+        long after = config.get().after().toNanos();
+        long usual = Math.min(LONGEST_INTERVAL.toNanos(), after / EVALUATIONS);
+        long longest = Math.min(LONGEST_PAUSE.toNanos(), after / MIN_EVALUATIONS);
+        return Duration.ofNanos(Math.max(usual, Math.min(PAUSE_FACTOR * detectionNanos, longest)));
+    }
+
+    private void evaluate(PeerView view) {
+        long start = System.nanoTime();
+        Optional<AdminStatus> settled = status.get();
+        if (settled.isEmpty()) {
+            return;
+        }
+        AlertConfig settings = config.get();
+        Instant now = clock.instant();
+        if (saved == null) {
+            restore(view, now);
+        }
+        Reporters reporters = Reporters.of(view, settled.get().members());
+        List<Finding> found = problemIncidents.find(
+                view.self(),
+                settled.get().problems(),
+                ProblemIncidents.tenants(settled.get()),
+                reporters,
+                settings.after(),
+                now);
+        detectionNanos = System.nanoTime() - start;
+
+        updateQueues(settings, view.self().name());
+        problems.set(queues.values().stream()
+                .flatMap(queue -> queue.problem().stream())
+                .toList());
+        for (AlertMessage due :
+                table.update(view.self().id(), found, others(view, now), reporters, settings.after(), now)) {
+            boolean silenced = due.ended().isPresent() && isInMaintenance(due.finding(), now);
+            AlertMessage message = silenced ? due.as(AlertMessage.Outcome.MAINTENANCE) : due;
+            LOG.warn("{}", message.text());
+            queues.values().forEach(queue -> queue.add(message));
+        }
+        broadcast();
+    }
+
+    /**
+     * The saved incidents count as seen for the lifetime of a message, because this process needs time to find them again. Other load
+     * balancers know better than the file what is still open.
+     */
+    private void restore(PeerView view, Instant now) {
+        Collection<SharedIncident> open =
+                file.read(SharedIncident::read).orElse(Map.of()).values();
+        saved = SharedIncident.write(open);
+        if (view.all().size() == 1) {
+            received.put(PREDECESSOR, new Received(open, now));
+        }
+    }
+
+    private void save(List<SharedIncident> incidents) {
+        String text = SharedIncident.write(incidents.stream()
+                .filter(incident -> incident.state() == SharedIncident.State.TOLD)
+                .map(incident -> new SharedIncident(
+                        incident.finding(), incident.state(), true, incident.since(), incident.over()))
+                .toList());
+        if (!text.equals(saved)) {
+            saved = text;
+            var unused = file.save(() -> text);
+        }
+    }
+
+    private boolean isInMaintenance(Finding finding, Instant now) {
+        return switch (finding.kind()) {
+            case APPLICATION_LOST ->
+                shared.get().application(finding.subject()).maintenance(now).isPresent();
+            case LOAD_BALANCER_LOST -> shared.get().member(finding.subject(), finding.subject()) != AdminState.ENABLED;
+            case CERTIFICATE_NOT_RENEWED, PROBLEM -> false;
+        };
+    }
+
+    /** Keeps the queues of webhooks that are still wanted. A new one gets what is open: it may replace one with a wrong address or token. */
+    private void updateQueues(AlertConfig settings, String self) {
+        Map<Webhook, WebhookQueue> next = new HashMap<>();
+        for (Webhook webhook : Set.copyOf(settings.webhooks())) {
+            WebhookQueue queue = queues.remove(webhook);
+            if (queue == null) {
+                queue = new WebhookQueue(
+                        webhook,
+                        self,
+                        this::client,
+                        settings.after().dividedBy(EVALUATIONS),
+                        worker,
+                        this::delivered,
+                        clock);
+                table.open().forEach(queue::add);
+            }
+            next.put(webhook, queue);
+        }
+        queues.values().forEach(WebhookQueue::drop);
+        queues = next;
+    }
+
+    /** Created for the first message, because most processes never send one. */
+    private synchronized BoundedHttpClient client() {
+        if (client == null) {
+            client = BoundedHttpClient.remote(WebhookRequests.TIMEOUT, WebhookRequests.TIMEOUT.multipliedBy(2));
+        }
+        return client;
+    }
+
+    /** The last tables of the others. Of one that does not answer any more, only delivered alerts count, and only once. */
+    private Map<String, Map<String, SharedIncident>> others(PeerView view, Instant now) {
+        Map<String, Map<String, SharedIncident>> others = new HashMap<>();
+        received.forEach((id, message) -> {
+            Map<String, SharedIncident> incidents = new HashMap<>();
+            message.incidents()
+                    .forEach(incident -> incidents.put(incident.finding().key(), incident));
+            boolean gone = !id.equals(PREDECESSOR) && !view.isAlive(id);
+            if (gone || now.isAfter(message.at().plus(MESSAGE_LIFETIME))) {
+                incidents.values().removeIf(incident -> incident.state() != SharedIncident.State.TOLD);
+                received.remove(id, message);
+            }
+            others.put(id, incidents);
+        });
+        return others;
+    }
+
+    /** A webhook has accepted a message. The others learn it at once, so that none repeats it if this load balancer dies. */
+    private void delivered(AlertMessage message) {
+        table.delivered(message);
+        broadcast();
+    }
+
+    /** Sends nothing while all is well. */
+    private void broadcast() {
+        List<SharedIncident> incidents = table.shared();
+        if (!incidents.isEmpty() || sharedIncidents) {
+            topic.broadcast(incidents);
+        }
+        sharedIncidents = !incidents.isEmpty();
+        save(incidents);
+    }
+
+    @Override
+    public void close() {
+        worker.close();
+        topic.subscribe(Runnable::run, (from, incidents) -> {});
+    }
+}

@@ -1,0 +1,220 @@
+package io.scrimplb.app.monitoring.alert;
+
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.registry.LeasedApplication;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Member;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BinaryOperator;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Turns problems into incidents. Problems with the same subject and summary share one, however their messages change, unless they have
+ * conditions of their own.
+ *
+ * <p>Tenants choose the names of some subjects, and when their problems come and go. So each owner has a quota for each kind of subject, and
+ * what is beyond it shares one incident. Only the program chooses kinds. Not thread-safe.
+ */
+final class ProblemIncidents {
+    /** Incidents of one tenant and kind of subject that are open, or have ended within {@link #QUOTA_PERIOD}. */
+    static final int QUOTA = 10;
+
+    /** The same for the operator, whose lost applications do not count. */
+    static final int OPERATOR_QUOTA = 30;
+
+    static final Duration QUOTA_PERIOD = Duration.ofHours(1);
+
+    /** Each time an incident returns within {@link #QUOTA_PERIOD}, its end waits so many times longer. So one that comes and goes stays open. */
+    private static final int DAMPING = 4;
+
+    /** Its problems are single events that the status shows for a while. Anybody who reaches the cluster port can cause them. */
+    private static final String CLUSTER = "cluster";
+
+    /** Kinds of subjects that have the name of a member. */
+    private static final Set<String> MEMBER_KINDS = Set.of("member", "backend", "tunnel of");
+
+    /** Characters of a tenant in a message. */
+    private static final int MAX_TENANT_CHARS = 100;
+
+    /** Messages in one alert. */
+    private static final int MAX_MESSAGES = 3;
+
+    /**
+     * @param quota the subject that stands for those beyond the quota; empty if it uses none
+     * @param firing whether it has lasted long enough for an alert
+     * @param hold how long it stays open after its problem has gone
+     */
+    private record Episode(
+            Finding finding, Optional<Subject> quota, Instant since, Instant lastSeen, boolean firing, Duration hold) {}
+
+    /** By the key of the finding. */
+    private final Map<String, Episode> open = new HashMap<>();
+
+    private final List<Episode> ended = new ArrayList<>();
+
+    /**
+     * @param self this load balancer
+     * @param tenants as {@link #tenants}
+     * @param after see {@link Incident#update}
+     */
+    List<Finding> find(
+            Member self,
+            List<Problem> problems,
+            Function<Subject, String> tenants,
+            Reporters reporters,
+            Duration after,
+            Instant now) {
+        ended.removeIf(one -> now.isAfter(one.lastSeen().plus(QUOTA_PERIOD)));
+        Map<String, List<Problem>> groups = new LinkedHashMap<>();
+        problems.stream()
+                .filter(problem -> !problem.subject().kind().equals(CLUSTER))
+                .forEach(
+                        problem -> groups.computeIfAbsent(finding(self, problem).key(), key -> new ArrayList<>())
+                                .add(problem));
+        Map<Subject, Integer> used = new HashMap<>();
+        Stream.concat(open.values().stream(), ended.stream())
+                .forEach(one -> one.quota().ifPresent(quota -> used.merge(quota, 1, Integer::sum)));
+        Map<String, Finding> present = new LinkedHashMap<>();
+        for (List<Problem> group : groups.values()) {
+            Finding finding = finding(self, group.get(0))
+                    .with(group.stream()
+                            .limit(MAX_MESSAGES)
+                            .map(Problem::message)
+                            .collect(Collectors.joining(". ")))
+                    .from(reporters.backend(group.get(0)));
+            Episode episode = open.get(finding.key());
+            if (episode == null) {
+                episode = begin(finding, group.get(0).subject(), tenants, used, after, now);
+                finding = episode.finding();
+            }
+            present.put(finding.key(), finding);
+            open.put(
+                    finding.key(),
+                    new Episode(
+                            finding,
+                            episode.quota(),
+                            episode.since(),
+                            now,
+                            !now.isBefore(episode.since().plus(after)),
+                            episode.hold()));
+        }
+        Map.copyOf(open).forEach((key, episode) -> {
+            if (present.containsKey(key)) {
+                return;
+            }
+            if (!episode.firing()) {
+                open.remove(key);
+            } else if (now.isBefore(episode.lastSeen().plus(episode.hold()))) {
+                present.put(key, episode.finding());
+            } else if (!now.isBefore(episode.lastSeen().plus(episode.hold()).plus(after.dividedBy(2)))) {
+                open.remove(key);
+                ended.add(episode);
+            }
+        });
+        return List.copyOf(present.values());
+    }
+
+    /** A new episode, or the one for all that is beyond the quota. */
+    private Episode begin(
+            Finding finding,
+            Subject subject,
+            Function<Subject, String> tenants,
+            Map<Subject, Integer> used,
+            Duration after,
+            Instant now) {
+        Instant since = now.truncatedTo(ChronoUnit.MILLIS);
+        String tenant = tenants.apply(subject);
+        Optional<Subject> quota = Optional.of(new Subject(subject.kind(), overflow(tenant)))
+                .filter(any -> !tenant.isEmpty() || finding.kind() != IncidentKind.APPLICATION_LOST);
+        if (quota.isPresent()
+                && used.merge(quota.get(), 1, Integer::sum) > (tenant.isEmpty() ? OPERATOR_QUOTA : QUOTA)) {
+            String object = quota.get().toString();
+            Finding others = new Finding(
+                    IncidentKind.PROBLEM,
+                    object,
+                    object,
+                    finding.severity(),
+                    object + " has too many problems for an alert each",
+                    "scrimp status lists them");
+            // It has no quota, so it must not come and go.
+            return open.getOrDefault(
+                    others.key(), new Episode(others, Optional.empty(), since, now, false, QUOTA_PERIOD));
+        }
+        Duration hold = Duration.ZERO;
+        for (Episode earlier : ended) {
+            if (earlier.finding().key().equals(finding.key()) && hold.compareTo(QUOTA_PERIOD.dividedBy(DAMPING)) < 0) {
+                hold = (hold.isZero() ? after : hold).multipliedBy(DAMPING);
+            }
+        }
+        return new Episode(finding, quota, since, now, false, hold);
+    }
+
+    private static Finding finding(Member self, Problem problem) {
+        IncidentKind kind = IncidentKind.of(problem);
+        Subject subject = problem.subject();
+        // The address tells two hosts of one name apart, and unlike the member's id it outlives a restart.
+        String place = subject.name().isEmpty()
+                ? subject + " on " + self.name() + " " + AddressText.of(self.address())
+                : subject.toString();
+        String detail = problem.condition().isEmpty()
+                ? Integer.toHexString(problem.summary().hashCode())
+                : problem.condition();
+        return new Finding(
+                kind,
+                kind == IncidentKind.PROBLEM ? place + " " + detail : subject.name(),
+                problem.object(),
+                problem.severity(),
+                problem.summary(),
+                problem.message());
+    }
+
+    /** The name of the subject that stands for those beyond an owner's quota. */
+    private static String overflow(String tenant) {
+        return tenant.isEmpty()
+                ? "(others)"
+                : "(others of " + tenant.substring(0, Math.min(tenant.length(), MAX_TENANT_CHARS)) + ")";
+    }
+
+    /** Finds the tenant of the application or member that a subject names; empty for the operator. */
+    static Function<Subject, String> tenants(AdminStatus status) {
+        Map<Subject, String> known = new HashMap<>();
+        return subject -> {
+            // Only a new incident needs it.
+            if (known.isEmpty()) {
+                for (MemberStatus member : status.members()) {
+                    Claims claims = member.claims();
+                    if (claims != null) {
+                        known.put(new Subject("member", member.handle()), claims.tenant());
+                        known.merge(
+                                new Subject("member", member.host()),
+                                claims.tenant(),
+                                BinaryOperator.minBy(Comparator.naturalOrder()));
+                    }
+                }
+                status.applications()
+                        .forEach(application ->
+                                known.put(Subject.application(application.name()), application.tenant()));
+            }
+            return Optional.ofNullable(known.get(
+                            MEMBER_KINDS.contains(subject.kind()) ? new Subject("member", subject.name()) : subject))
+                    .or(() -> LeasedApplication.token(subject.name()))
+                    .orElse("");
+        };
+    }
+}

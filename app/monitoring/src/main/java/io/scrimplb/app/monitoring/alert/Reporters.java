@@ -1,0 +1,53 @@
+package io.scrimplb.app.monitoring.alert;
+
+import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Role;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The members that can report problems now. Their names outlive a restart, except those of tenants. Immutable.
+ *
+ * @param backends the names of the backends, by handle
+ */
+record Reporters(Map<String, String> backends, Set<String> present) {
+    static Reporters of(PeerView view, List<MemberStatus> members) {
+        Map<String, String> backends = new HashMap<>();
+        Set<String> present = new HashSet<>();
+        view.all().stream().filter(one -> view.isAlive(one.id())).forEach(one -> present.add(name(one)));
+        for (MemberStatus member : members) {
+            if (member.role() == Role.BACKEND) {
+                Claims claims = member.claims();
+                // A tenant may take the name of another machine.
+                String name =
+                        "the backend " + (claims != null && claims.isOperator() ? member.host() : member.handle());
+                backends.put(member.handle(), name);
+                if (member.condition() == MemberStatus.Condition.CONFIRMED) {
+                    present.add(name);
+                }
+            }
+        }
+        return new Reporters(backends, present);
+    }
+
+    static String name(Member balancer) {
+        return "the load balancer " + balancer.name() + " at " + AddressText.of(balancer.address());
+    }
+
+    /** The backend that reports a problem; empty if none does. */
+    String backend(Problem problem) {
+        return backends.getOrDefault(problem.reporter(), "");
+    }
+
+    boolean isAway(Finding finding) {
+        return !finding.reporter().isEmpty() && !present.contains(finding.reporter());
+    }
+}

@@ -1,0 +1,201 @@
+package io.scrimplb.app.monitoring.alert;
+
+import io.scrimplb.app.monitoring.alert.AlertConfig.Webhook;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.seed.io.Backoff;
+import io.scrimplb.seed.io.BoundedHttpClient;
+import io.scrimplb.seed.io.IoErrorText;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Delivers messages to one webhook. Sends a message again until the webhook accepts it or refuses it for good. The messages of one incident keep
+ * their order; a message that fails lets those of other incidents pass. Used only on the thread of alerts, which it never blocks.
+ */
+final class WebhookQueue {
+    private static final Logger LOG = LoggerFactory.getLogger(WebhookQueue.class);
+
+    /** While more are waiting, the oldest is dropped. */
+    private static final int CAPACITY = 1_000;
+
+    private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
+    /** A webhook can ask for a longer pause, but a wrong header must not silence the alerts of a night. */
+    private static final Duration LONGEST_RETRY_AFTER = Duration.ofMinutes(5);
+
+    private final Webhook webhook;
+    private final Supplier<BoundedHttpClient> client;
+    private final Backoff backoff;
+    private final Worker worker;
+    private final Consumer<AlertMessage> delivered;
+    private final Clock clock;
+    private final String sender;
+
+    private final Deque<AlertMessage> waiting = new ArrayDeque<>();
+    /** Messages of incidents of which one message has failed. They come after all others. */
+    private final Deque<AlertMessage> failed = new ArrayDeque<>();
+    /** While a request is under way, and in the pause after a failure. */
+    private boolean busy;
+
+    private int retries;
+    private String fault = "";
+    private @Nullable Problem problem;
+
+    /**
+     * @param sender name of this load balancer
+     * @param firstPause time until the second attempt; doubles up to a minute
+     * @param delivered gets each message that the webhook has accepted
+     */
+    WebhookQueue(
+            Webhook webhook,
+            String sender,
+            Supplier<BoundedHttpClient> client,
+            Duration firstPause,
+            Worker worker,
+            Consumer<AlertMessage> delivered,
+            Clock clock) {
+        this.webhook = webhook;
+        this.sender = sender;
+        this.client = client;
+        this.backoff = new Backoff(firstPause, LONGEST_PAUSE);
+        this.worker = worker;
+        this.delivered = delivered;
+        this.clock = clock;
+    }
+
+    void add(AlertMessage message) {
+        if (waiting.size() + failed.size() == CAPACITY) {
+            (failed.isEmpty() ? waiting : failed).removeFirst();
+        }
+        boolean follows = failed.stream().anyMatch(other -> isSameIncident(other, message));
+        (follows ? failed : waiting).addLast(message);
+        sendNext();
+    }
+
+    /** Drops what is waiting, because the webhook is not wanted any more. */
+    void drop() {
+        waiting.clear();
+        failed.clear();
+    }
+
+    /** What is wrong with the webhook; empty once it accepts messages again. */
+    Optional<Problem> problem() {
+        return Optional.ofNullable(problem);
+    }
+
+    private static boolean isSameIncident(AlertMessage one, AlertMessage other) {
+        return one.finding().key().equals(other.finding().key());
+    }
+
+    private void sendNext() {
+        AlertMessage next = waiting.isEmpty() ? failed.peekFirst() : waiting.peekFirst();
+        if (busy || next == null) {
+            return;
+        }
+
+        var unused = Worker.callOnce(
+                        "webhook",
+                        () -> client.get().send(WebhookRequests.of(webhook, next, sender), WebhookResponse::limitBytes))
+                .whenCompleteAsync(
+                        (response, error) -> {
+                            if (response == null) {
+                                // A receiver may hang or crash at one message, too.
+                                moveToRetryQueue(next);
+                                retryAfter(backoff.after(retries + 1), IoErrorText.text(error), "");
+                            } else {
+                                handleResponse(next, WebhookResponse.of(response, clock.instant()));
+                            }
+                        },
+                        worker);
+        busy = true;
+    }
+
+    private void handleResponse(AlertMessage message, WebhookResponse response) {
+        String reason = "status " + response.status();
+        String quote = WebhookResponse.quote(response.text(), webhook);
+        if (response.accepted()) {
+            remove(message);
+            if (problem != null && failed.isEmpty()) {
+                LOG.info("alerts reach {} again", host());
+                problem = null;
+                fault = "";
+            }
+            delivered.accept(message);
+        } else if (response.isFinal()) {
+            LOG.warn("{} refuses an alert with {}{}. It is not sent again: {}", host(), reason, quote, message.text());
+            report(
+                    "refused " + reason,
+                    "refused an alert with " + reason + quote
+                            + ", and it is not sent again: check the url, format and token in alerts");
+            remove(message);
+        } else {
+            moveToRetryQueue(message);
+            Duration wanted = response.retryAfter().orElse(Duration.ZERO);
+            Duration bounded = wanted.compareTo(LONGEST_RETRY_AFTER) < 0 ? wanted : LONGEST_RETRY_AFTER;
+            Duration pause = backoff.after(retries + 1);
+            retryAfter(pause.compareTo(bounded) < 0 ? bounded : pause, reason, quote);
+            return;
+        }
+        retries = 0;
+        busy = false;
+        sendNext();
+    }
+
+    private void remove(AlertMessage message) {
+        if (!waiting.removeFirstOccurrence(message)) {
+            failed.removeFirstOccurrence(message);
+        }
+    }
+
+    /** A webhook may fail at one message and take all others. */
+    private void moveToRetryQueue(AlertMessage message) {
+        for (Deque<AlertMessage> queue : List.of(failed, waiting)) {
+            List<AlertMessage> incident = queue.stream()
+                    .filter(other -> isSameIncident(other, message))
+                    .toList();
+            queue.removeAll(incident);
+            failed.addAll(incident);
+        }
+    }
+
+    private void retryAfter(Duration time, String reason, String quote) {
+        if (report(reason, "does not take alerts, which are sent again: " + reason + quote)) {
+            LOG.warn("an alert does not reach {} and is sent again: {}{}", host(), reason, quote);
+        }
+        retries++;
+        worker.after(time, () -> {
+            busy = false;
+            sendNext();
+        });
+    }
+
+    /**
+     * Keeps a problem until the webhook accepts a message.
+     *
+     * @param kind the same for the same fault, although each answer may have another text
+     * @return whether it is another fault than before
+     */
+    private boolean report(String kind, String message) {
+        if (kind.equals(fault)) {
+            return false;
+        }
+        fault = kind;
+        problem = new Problem(new Subject("webhook", host()), message, clock.instant());
+        return true;
+    }
+
+    /** Without the path, which may contain a secret. */
+    private String host() {
+        return webhook.url().getHost();
+    }
+}

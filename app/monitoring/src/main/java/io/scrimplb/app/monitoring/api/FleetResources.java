@@ -1,0 +1,152 @@
+package io.scrimplb.app.monitoring.api;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.monitoring.accesslog.LogQuery;
+import io.scrimplb.app.monitoring.report.EventFeed;
+import io.scrimplb.app.monitoring.report.EventQuery;
+import io.scrimplb.app.monitoring.report.FleetPart;
+import io.scrimplb.app.monitoring.report.FleetView;
+import io.scrimplb.app.monitoring.report.Overview;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Predicate;
+
+/** What can be read about the whole cluster, from any load balancer. Thread-safe. */
+public final class FleetResources {
+    private static final String DAY = "24h";
+    private static final int USUAL_ROWS = 25;
+    private static final int USUAL_REQUESTS = 100;
+
+    private final FleetView fleet;
+    private final EventFeed feed;
+    private final Overview overview;
+    private final Predicate<String> isCurrent;
+
+    /** @param isCurrent whether a revision is the current one of its document */
+    public FleetResources(FleetView fleet, EventFeed feed, Overview overview, Predicate<String> isCurrent) {
+        this.fleet = fleet;
+        this.feed = feed;
+        this.overview = overview;
+        this.isCurrent = isCurrent;
+    }
+
+    public List<Resource> all() {
+        List<Resource> resources = new ArrayList<>();
+        for (FleetPart part : List.of(
+                FleetPart.APPLICATIONS,
+                FleetPart.LOAD_BALANCERS,
+                FleetPart.MEMBERS,
+                FleetPart.LISTENERS,
+                FleetPart.SEEDS)) {
+            resources.add(Readings.resource(part.label(), request -> fleet.read(part, "")));
+        }
+        for (FleetPart part : List.of(FleetPart.ROUTES, FleetPart.REQUESTS)) {
+            resources.add(Readings.resource(
+                    part.label(), request -> fleet.read(part, Readings.text(request, "application"))));
+        }
+        resources.add(Readings.resource("problems", request -> some(FleetPart.PROBLEMS, request, problem -> true)));
+        resources.add(Readings.resource("certificates", this::certificates));
+        resources.add(Readings.resource("overview", this::overview));
+        resources.add(Readings.resource("applications/{name}", this::application));
+        resources.add(Readings.resource("log", this::log));
+        resources.add(new Resource("GET", "/api/v1/events", Access.READ, this::events));
+        return resources;
+    }
+
+    private JsonNode overview(AdminRequest request) throws Readings.RefusedException {
+        return overview.page(
+                Readings.span(request, DAY),
+                Readings.text(request, "filter"),
+                Readings.number(request, "offset", 0, 0, Integer.MAX_VALUE),
+                Readings.number(request, "limit", USUAL_ROWS, 0, Overview.MAX_ROWS));
+    }
+
+    private JsonNode application(AdminRequest request) throws Readings.RefusedException {
+        return overview.application(Readings.limited("a name", request.variable("name")), Readings.span(request, DAY))
+                .orElseThrow(() -> new Readings.RefusedException(
+                        404, "there is no application of that name; GET /api/v1/applications lists them"));
+    }
+
+    private JsonNode certificates(AdminRequest request) throws Readings.RefusedException {
+        String filter = Readings.text(request, "filter").strip().toLowerCase(Locale.ROOT);
+        return some(
+                FleetPart.CERTIFICATES,
+                request,
+                certificate -> (certificate.path("name").asText() + certificate.path("hosts"))
+                        .toLowerCase(Locale.ROOT)
+                        .contains(filter));
+    }
+
+    /** The first entries of a list that pass a test, as many as the request allows, and the {@code count} of all that do. */
+    private JsonNode some(FleetPart part, AdminRequest request, Predicate<JsonNode> wanted)
+            throws Readings.RefusedException {
+        int limit = Readings.number(request, "limit", Integer.MAX_VALUE, 0, Integer.MAX_VALUE);
+        ObjectNode all = fleet.read(part, "");
+        ObjectNode answer = all.objectNode().setAll(all);
+        ArrayNode list = answer.putArray(part.label());
+        int count = 0;
+        for (JsonNode entry : all.path(part.label())) {
+            if (wanted.test(entry) && count++ < limit) {
+                list.add(entry);
+            }
+        }
+        return answer.put("count", count);
+    }
+
+    private JsonNode log(AdminRequest request) throws Readings.RefusedException {
+        String status = Readings.text(request, "status");
+        if (!status.matches("([1-5]xx)?")) {
+            throw new Readings.RefusedException(400, "status has to be 2xx, 3xx, 4xx or 5xx");
+        }
+        LogQuery query = new LogQuery(
+                Readings.text(request, "application"),
+                request.parameter("errors").filter("true"::equals).isPresent(),
+                Readings.number(request, "limit", USUAL_REQUESTS, 1, LogQuery.MAX_LIMIT),
+                Readings.number(request, "within", 0, 0, Integer.MAX_VALUE),
+                status.isEmpty() ? 0 : status.charAt(0) - '0',
+                Readings.text(request, "filter").strip(),
+                request.caller().access() == Access.OPERATE);
+        return fleet.read(FleetPart.LOG, query.encode());
+    }
+
+    /** A list, or a stream for clients that ask for one, such as an {@code EventSource} of a browser. */
+    private Reply events(AdminRequest request) throws IOException {
+        String known = request.headers().getOrDefault("last-event-id", "");
+        String since = known.isEmpty() ? request.parameter("since").orElse("") : known;
+        boolean stream = request.headers().getOrDefault("accept", "").contains("text/event-stream");
+        Instant after;
+        try {
+            Instant asked = !since.isEmpty() ? Instant.parse(since) : stream ? Instant.now() : Instant.EPOCH;
+            after = asked.isBefore(Instant.EPOCH) ? Instant.EPOCH : asked;
+        } catch (DateTimeParseException e) {
+            return Reply.text(400, "since has to be a time such as 2026-05-01T12:00:00Z");
+        }
+        return stream
+                ? Reply.events(client -> feed.subscribe(client::send, after))
+                : Readings.reply(request, same -> eventList(same, after));
+    }
+
+    private JsonNode eventList(AdminRequest request, Instant since) throws Readings.RefusedException {
+        var query = new EventQuery(
+                since,
+                Readings.number(request, "limit", Integer.MAX_VALUE, 1, Integer.MAX_VALUE),
+                Readings.text(request, "object"));
+        ObjectNode answer = fleet.read(FleetPart.EVENTS, query.text()).deepCopy();
+        for (JsonNode event : answer.path(FleetPart.EVENTS.label())) {
+            if (isCurrent.test(event.path("revision").asText())) {
+                ((ObjectNode) event).put("undo", true);
+            }
+        }
+        return answer;
+    }
+}

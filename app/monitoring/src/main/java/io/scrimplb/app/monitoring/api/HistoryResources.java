@@ -1,0 +1,54 @@
+package io.scrimplb.app.monitoring.api;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.monitoring.report.EventQuery;
+import io.scrimplb.app.monitoring.report.FleetPart;
+import io.scrimplb.app.monitoring.report.FleetView;
+import io.scrimplb.app.monitoring.report.HistoryQuery;
+import io.scrimplb.app.monitoring.report.HistoryQuery.Scope;
+import io.scrimplb.app.core.process.Subject;
+import java.time.Instant;
+import java.util.List;
+
+/** The traffic of the last 30 days, with what has changed meanwhile. Thread-safe. */
+public final class HistoryResources {
+    /** A chart with more marks cannot be read. The newest ones are kept. */
+    private static final int MAX_MARKS = 50;
+
+    private final FleetView fleet;
+
+    public HistoryResources(FleetView fleet) {
+        this.fleet = fleet;
+    }
+
+    public List<Resource> all() {
+        return List.of(Readings.resource("history", this::history), Readings.resource("usage", this::usage));
+    }
+
+    private JsonNode history(AdminRequest request) throws Readings.RefusedException {
+        String application = Readings.text(request, "application");
+        String loadBalancer = Readings.text(request, "load-balancer");
+        if (!application.isEmpty() && !loadBalancer.isEmpty()) {
+            throw new Readings.RefusedException(400, "ask for an application or for a load-balancer, not for both");
+        }
+        Scope scope =
+                !application.isEmpty() ? Scope.APPLICATION : loadBalancer.isEmpty() ? Scope.FLEET : Scope.LOAD_BALANCER;
+        var query = new HistoryQuery(Readings.span(request, "15m"), scope, application + loadBalancer);
+        ObjectNode answer = fleet.read(FleetPart.HISTORY, query.text()).deepCopy();
+        answer.setAll((ObjectNode) answer.remove(FleetPart.HISTORY.label()).path(0));
+        var marks = new EventQuery(
+                Instant.parse(answer.path("start").asText()),
+                MAX_MARKS,
+                application.isEmpty() ? "" : Subject.application(application).toString());
+        return answer.set("marks", fleet.read(FleetPart.EVENTS, marks.text()).path(FleetPart.EVENTS.label()));
+    }
+
+    private JsonNode usage(AdminRequest request) throws Readings.RefusedException {
+        ObjectNode answer = fleet.read(FleetPart.USAGE, Readings.text(request, "application"))
+                .deepCopy();
+        return answer.set("days", answer.remove(FleetPart.USAGE.label()));
+    }
+}

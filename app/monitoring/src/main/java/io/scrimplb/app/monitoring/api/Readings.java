@@ -1,0 +1,99 @@
+package io.scrimplb.app.monitoring.api;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.monitoring.report.HistorySpan;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.regex.Pattern;
+import java.util.zip.GZIPOutputStream;
+
+/** What the resources that only read have in common: parameters with their limits, and compressed answers. */
+final class Readings {
+    /** A shorter answer fits into one packet anyway. */
+    private static final int SHORTEST_COMPRESSED_BYTES = 1_000;
+
+    /** Longer than any name or domain. Questions to other load balancers have to fit into a message. */
+    private static final int MAX_TEXT_CHARS = 300;
+
+    private static final Pattern GZIP = Pattern.compile("(?i)(^|,)\\s*gzip\\s*(,|$|;\\s*q=(1|0\\.0*[1-9]))");
+    private static final JsonTrees JSON = new JsonTrees();
+
+    /** A request that cannot be answered, with the line that says why. */
+    static final class RefusedException extends IOException {
+        private static final long serialVersionUID = 1;
+        private final int status;
+
+        RefusedException(int status, String message) {
+            super(message);
+            this.status = status;
+        }
+    }
+
+    interface Reader {
+        JsonNode read(AdminRequest request) throws RefusedException;
+    }
+
+    private Readings() {}
+
+    /** A resource for viewers. Its answers must have no secrets, because the length of a compressed one tells something about its content. */
+    static Resource resource(String name, Reader reader) {
+        return new Resource("GET", "/api/v1/" + name, Access.READ, request -> reply(request, reader));
+    }
+
+    static Reply reply(AdminRequest request, Reader reader) throws IOException {
+        byte[] body;
+        try {
+            body = JSON.writeValueAsBytes(reader.read(request));
+        } catch (RefusedException e) {
+            return Reply.text(e.status, String.valueOf(e.getMessage()));
+        }
+        if (body.length < SHORTEST_COMPRESSED_BYTES
+                || !GZIP.matcher(request.headers().getOrDefault("accept-encoding", ""))
+                        .find()) {
+            return Reply.json(200, body);
+        }
+        ByteArrayOutputStream packed = new ByteArrayOutputStream();
+        try (GZIPOutputStream out = new GZIPOutputStream(packed)) {
+            out.write(body);
+        }
+        return Reply.json(200, packed.toByteArray())
+                .with("Content-Encoding", "gzip")
+                .with("Vary", "Accept-Encoding");
+    }
+
+    /** Empty if the parameter is missing. */
+    static String text(AdminRequest request, String name) throws RefusedException {
+        return limited(name, request.parameter(name).orElse(""));
+    }
+
+    static String limited(String name, String text) throws RefusedException {
+        if (text.length() > MAX_TEXT_CHARS) {
+            throw new RefusedException(400, name + " may have " + MAX_TEXT_CHARS + " characters");
+        }
+        return text;
+    }
+
+    static int number(AdminRequest request, String name, int usual, int least, int most) throws RefusedException {
+        String text = request.parameter(name).orElse(null);
+        if (text == null) {
+            return usual;
+        }
+        long number = text.matches("[0-9]{1,10}") ? Long.parseLong(text) : -1;
+        if (number < least || number > most) {
+            throw new RefusedException(
+                    400,
+                    name + " has to be a number from " + least + (most == Integer.MAX_VALUE ? " on" : " to " + most));
+        }
+        return (int) number;
+    }
+
+    static HistorySpan span(AdminRequest request, String usual) throws RefusedException {
+        return HistorySpan.of(request.parameter("span").orElse(usual))
+                .orElseThrow(() -> new RefusedException(400, "span has to be 15m, 1h, 24h or 30d"));
+    }
+}

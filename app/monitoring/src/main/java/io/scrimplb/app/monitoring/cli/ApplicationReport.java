@@ -1,0 +1,132 @@
+package io.scrimplb.app.monitoring.cli;
+
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.FigureText;
+import io.scrimplb.app.core.cli.ProcessApi;
+import io.scrimplb.app.core.cli.TextTable;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.monitoring.report.StatusView;
+import io.scrimplb.app.core.process.Subject;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** What {@code scrimp status APP} shows. */
+final class ApplicationReport {
+    private static final int MAX_FAILURES = 5;
+
+    /** With the lists {@code applications}, {@code problems}, {@code routes} and {@code requests}, all only about this application. */
+    private final ObjectNode all;
+
+    private final StatusView view;
+
+    /** @throws CommandFailure if there is no such application */
+    ApplicationReport(ProcessApi process, StatusReader reader, String name) {
+        ObjectNode fleet = reader.read();
+        this.all = JsonNodeFactory.instance.objectNode();
+        copy(fleet, "applications", one -> one.path("name").asText().equals(name));
+        String subject = Subject.application(name).toString();
+        copy(fleet, "problems", one -> one.path("object").asText().equals(subject));
+        if (all.path("applications").isEmpty()) {
+            // An application that was refused has only its problem.
+            throw all.path("problems").isEmpty()
+                    ? ProcessApi.unknown(name, fleet.path("applications"))
+                    : new CommandFailure(
+                            ExitCode.FAILURE,
+                            name + " is not served: "
+                                    + all.at("/problems/0/message").asText());
+        }
+        if (!reader.ofBackend()) {
+            String only = "?application=" + ProcessApi.encoded(name);
+            copy(process.get("/api/v1/routes" + only), "routes", route -> true);
+            copy(
+                    process.get("/api/v1/requests" + only),
+                    "requests",
+                    request -> !request.path("slow").asBoolean());
+            all.set("unanswered", fleet.path("unanswered"));
+        }
+        this.view = StatusView.read(reader.ofBackend(), all);
+    }
+
+    private void copy(JsonNode from, String list, Predicate<JsonNode> wanted) {
+        ArrayNode to = all.putArray(list);
+        for (JsonNode entry : from.path(list)) {
+            if (wanted.test(entry)) {
+                to.add(entry);
+            }
+        }
+    }
+
+    JsonNode json() {
+        return all.deepCopy().put("summary", sentence());
+    }
+
+    private String sentence() {
+        StatusView.App application = view.applications().get(0);
+        return view.backend()
+                ? "This backend offers " + application.nameAtBackend()
+                        + ". A load balancer knows its traffic and its other endpoints."
+                : StatusSummary.trouble(view).orElse(application.name() + ": " + StatusSummary.state(application));
+    }
+
+    void print(PrintWriter out) {
+        StatusView.App application = view.applications().get(0);
+        out.println(sentence());
+        List<String> routes = new ArrayList<>(view.backend() ? application.domains() : List.of());
+        all.path("routes")
+                .forEach(route -> routes.add(
+                        (route.path("host").asText() + route.path("path").asText() + " at port "
+                                        + route.path("listener").asText())
+                                .strip()));
+        section(out, "ROUTES", routes);
+        if (!application.endpoints().isEmpty()) {
+            out.println();
+            endpoints().forEach(out::println);
+        }
+        section(out, "VERSIONS", application.versions());
+        section(
+                out,
+                "PROBLEMS",
+                view.problems().stream()
+                        .map(StatusView.ReportedProblem::sentence)
+                        .toList());
+        List<String> failures = new ArrayList<>();
+        all.path("requests").forEach(request -> failures.add(LogsCommand.line(request)));
+        section(out, "LAST FAILURES", failures.stream().limit(MAX_FAILURES).toList());
+        section(out, "LOAD BALANCERS THAT DO NOT ANSWER", view.unanswered());
+    }
+
+    private List<String> endpoints() {
+        TextTable table =
+                new TextTable("ENDPOINT", "MEMBER", "VERSION", " REQ/S", " ERRORS/S", " P50", " IN FLIGHT", "STATE");
+        int index = 0;
+        for (StatusView.Endpoint endpoint : view.applications().get(0).endpoints()) {
+            String version =
+                    all.at("/applications/0/endpoints/" + index++ + "/version").asText("");
+            table.row(
+                    endpoint.address(),
+                    endpoint.member(),
+                    version.isEmpty() ? "-" : version,
+                    FigureText.rate(endpoint.figures().requests()),
+                    FigureText.rate(endpoint.figures().errors()),
+                    FigureText.time(endpoint.figures().median()),
+                    Integer.toString(endpoint.figures().inFlight()),
+                    endpoint.fit() ? "ok" : endpoint.text());
+        }
+        return table.lines(Integer.MAX_VALUE);
+    }
+
+    private static void section(PrintWriter out, String title, List<String> lines) {
+        if (!lines.isEmpty()) {
+            out.println();
+            out.println(title);
+            lines.forEach(line -> out.println("- " + line));
+        }
+    }
+}

@@ -1,0 +1,154 @@
+package io.scrimplb.app.monitoring.cli;
+
+import io.scrimplb.app.core.cli.AdminClient;
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.ProcessSearch;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.ScrimpConfig;
+import io.scrimplb.app.monitoring.doctor.Diagnosis;
+import io.scrimplb.app.monitoring.doctor.Diagnosis.Level;
+import io.scrimplb.app.monitoring.doctor.Doctor;
+import io.scrimplb.app.monitoring.doctor.OfflineChecks;
+import io.scrimplb.membership.Role;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code scrimp doctor}. */
+public final class DoctorCommand implements Callable<Integer> {
+    /** The process needs up to {@link Doctor#LIMIT} for the answer. */
+    private static final Duration ANSWER = Doctor.LIMIT.plusSeconds(3);
+
+    private final CommandContext context;
+    private final CommandSpec spec;
+    private final ConfigFlags flags;
+
+    public DoctorCommand(CommandContext context) {
+        this.context = context;
+        this.spec = CommandSpecs.create(
+                "doctor",
+                "Looks for faults and says how to mend them.\nChecks the load balancer or backend on this machine and"
+                        + " what is around it: ports, firewalls, seeds, DNS, certificates, applications, clocks and"
+                        + " limits. If none runs here, checks whether it could start.",
+                this,
+                "",
+                "Example:  scrimp doctor",
+                "          scrimp doctor -c scrimp.json || echo 'something is wrong'",
+                "",
+                "One line for each check: ok, ? (could not be checked), warning or FAULT.",
+                "Exit code 0 means no fault, 1 that there is one. It takes up to 8 seconds.");
+        this.flags = new ConfigFlags(spec).withProcessAddress();
+    }
+
+    public CommandSpec spec() {
+        return spec;
+    }
+
+    @Override
+    public Integer call() throws Exception {
+        LoadedConfig loaded = context.loader().load(flags.request(Optional.empty()));
+        ProcessSearch search = ProcessSearch.of(loaded);
+        Map<String, List<Diagnosis>> findings = new LinkedHashMap<>();
+        // Both roles may run on one machine.
+        search.all().forEach(process -> findings.put(process.address(), ask(process)));
+        if (findings.isEmpty()) {
+            findings.put("", offline(loaded, search.places()));
+        }
+        findings.forEach((address, found) -> {
+            if (findings.size() > 1) {
+                context.out().println(address);
+            }
+            print(found);
+        });
+        return findings.values().stream().anyMatch(found -> worst(found) == Level.FAULT)
+                ? ExitCode.FAILURE
+                : ExitCode.OK;
+    }
+
+    private static List<Diagnosis> ask(AdminClient process) {
+        AdminClient.Reply reply;
+        try {
+            reply = process.get("/api/v1/doctor", ANSWER);
+        } catch (IOException e) {
+            throw new CommandFailure(ExitCode.FAILURE, process.address() + " does not answer; look at its log");
+        }
+        if (!reply.ok()) {
+            throw new CommandFailure(ExitCode.FAILURE, process.refusal(reply));
+        }
+        try {
+            List<Diagnosis> findings = new ArrayList<>();
+            for (JsonNode check : reply.json().path("checks")) {
+                findings.add(new Diagnosis(
+                        check.path("check").asText(),
+                        Level.of(check.path("level").asText()),
+                        check.path("message").asText()));
+            }
+            return findings;
+        } catch (JsonProcessingException e) {
+            throw new CommandFailure(ExitCode.FAILURE, process.address() + " is no load balancer or backend");
+        }
+    }
+
+    private static List<Diagnosis> offline(LoadedConfig loaded, String places) {
+        Role role = role(loaded.config());
+        String command = role == Role.BACKEND ? "scrimp backend" : "scrimp lb";
+        List<Diagnosis> findings = new ArrayList<>();
+        findings.add(new Diagnosis(
+                "process",
+                Level.FAULT,
+                "none answers at " + places + ": start it with " + command
+                        + ", or name its address with --admin-address. These checks do without it"));
+        findings.addAll(OfflineChecks.of(loaded, role).run());
+        return findings;
+    }
+
+    private static Role role(ScrimpConfig config) {
+        boolean offers = !config.backend().applications().isEmpty()
+                || config.backend().applicationConfigDir().isPresent();
+        return config.role().orElse(offers ? Role.BACKEND : Role.LOAD_BALANCER);
+    }
+
+    private void print(List<Diagnosis> findings) {
+        PrintWriter out = context.out();
+        int width = findings.stream()
+                .mapToInt(finding -> finding.check().length())
+                .max()
+                .orElse(0);
+        for (Diagnosis finding : findings) {
+            out.println(String.format(
+                    Locale.ROOT,
+                    "%-7s  %-" + width + "s  %s",
+                    label(finding.level()),
+                    finding.check(),
+                    finding.message()));
+        }
+    }
+
+    private static String label(Level level) {
+        return switch (level) {
+            case OK -> "ok";
+            case UNKNOWN -> "?";
+            case WARNING -> "warning";
+            case FAULT -> "FAULT";
+        };
+    }
+
+    private static Level worst(List<Diagnosis> findings) {
+        return findings.stream().map(Diagnosis::level).max(Level::compareTo).orElse(Level.OK);
+    }
+}

@@ -1,0 +1,183 @@
+package io.scrimplb.app.monitoring.cli;
+
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.FigureText;
+import io.scrimplb.app.core.cli.ProcessApi;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.core.config.ConfigException;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.monitoring.accesslog.LogQuery;
+import io.scrimplb.membership.Role;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** {@code scrimp logs}. Follows by asking again and again, so it goes on through a restart or a replacement of the load balancer. */
+public final class LogsCommand implements Callable<Integer> {
+    private static final String LOG = "/api/v1/log";
+    private static final int DEFAULT_LINES = 50;
+    private static final Duration PAUSE = Duration.ofMillis(500);
+
+    /** Each question also covers this time before the last answer, which may have been kept or on its way for a moment. */
+    private static final int OVERLAP_SECONDS = 3;
+
+    /** Requests that are remembered, so that none is printed twice. Several answers' worth. */
+    private static final int MAX_REMEMBERED = 10 * LogQuery.MAX_LIMIT;
+
+    private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT);
+
+    private final CommandContext context;
+    private final CommandSpec spec;
+    private final ConfigFlags flags;
+    private final Supplier<Optional<String>> application;
+    private final BooleanSupplier follow;
+    private final BooleanSupplier errors;
+    private final BooleanSupplier json;
+    private final OptionSpec lines;
+    private final Set<String> seen = new LinkedHashSet<>();
+    private String trouble = "";
+
+    public LogsCommand(CommandContext context) {
+        this.context = context;
+        this.spec = CommandSpecs.create(
+                "logs",
+                "Shows the last requests at all load balancers.",
+                this,
+                "",
+                "Example:  scrimp logs blog -f",
+                "          scrimp logs --errors",
+                "",
+                "It needs no setting. Load balancers keep these requests only in memory, and of",
+                "a busy application only some. The key access-log writes all to a file.");
+        this.flags = new ConfigFlags(spec).withProcessAddress();
+        this.application = CommandSpecs.argument(spec, "APP", false, "Only the requests to this application");
+        this.follow = CommandSpecs.flag(spec, "Goes on with new requests, until Ctrl-C", "-f", "--follow");
+        this.errors = CommandSpecs.flag(
+                spec, "Only those that got a status of 500 or more, or no complete response", "--errors");
+        this.json = CommandSpecs.flag(spec, "Prints one JSON object for each request", "--json");
+        this.lines = OptionSpec.builder("-n", "--lines")
+                .paramLabel("N")
+                .type(Integer.class)
+                .converters(CommandSpecs.checked(LogsCommand::lines))
+                .description(
+                        "How many past requests to show, 0 to " + LogQuery.MAX_LIMIT + ". Default: " + DEFAULT_LINES)
+                .build();
+        spec.addOption(lines);
+    }
+
+    private static int lines(String text) {
+        if (!text.matches("[0-9]{1,4}") || Integer.parseInt(text) > LogQuery.MAX_LIMIT) {
+            throw new IllegalArgumentException("must be a number from 0 to " + LogQuery.MAX_LIMIT);
+        }
+        return Integer.parseInt(text);
+    }
+
+    public CommandSpec spec() {
+        return spec;
+    }
+
+    @Override
+    public Integer call() throws ConfigException, InterruptedException {
+        LoadedConfig loaded = context.locate(flags);
+        ProcessApi process = ProcessApi.of(loaded, Role.LOAD_BALANCER);
+        application.get().ifPresent(process::application);
+        long answered = System.nanoTime();
+        List<JsonNode> past = fresh(process, 0);
+        int wanted = Objects.requireNonNullElse(lines.<Integer>getValue(), DEFAULT_LINES);
+        print(past.subList(Math.max(0, past.size() - wanted), past.size()));
+        if (past.isEmpty() && !follow.getAsBoolean()) {
+            context.hint(
+                    errors.getAsBoolean() ? "No request has failed." : "No request yet. With -f this waits for some.");
+        }
+        // An error of the output means that the program behind a pipe has ended.
+        while (follow.getAsBoolean() && !context.out().checkError()) {
+            Thread.sleep(PAUSE.toMillis());
+            long asked = System.nanoTime();
+            try {
+                print(fresh(process, TimeUnit.NANOSECONDS.toSeconds(asked - answered) + OVERLAP_SECONDS));
+                answered = asked;
+            } catch (CommandFailure failed) {
+                warn(failed.getMessage() + "; asking again");
+            }
+        }
+        return ExitCode.OK;
+    }
+
+    /** The requests that no earlier answer had, the oldest first. */
+    private List<JsonNode> fresh(ProcessApi process, long withinSeconds) {
+        JsonNode answer = process.get(
+                LOG + "?limit=" + LogQuery.MAX_LIMIT + "&within=" + withinSeconds + "&errors=" + errors.getAsBoolean()
+                        + "&application=" + ProcessApi.encoded(application.get().orElse("")));
+        JsonNode unanswered = answer.path("unanswered");
+        warn(
+                unanswered.isEmpty()
+                        ? ""
+                        : "the requests of " + unanswered.path(0).asText() + " are missing: it does not answer");
+        List<JsonNode> fresh = new ArrayList<>();
+        for (JsonNode request : answer.path("log")) {
+            // With the time, because the serial numbers begin again after a restart.
+            if (seen.add(request.path("load-balancer") + " " + request.path("serial") + " " + request.path("time"))) {
+                fresh.add(request);
+            }
+        }
+        while (seen.size() > MAX_REMEMBERED) {
+            seen.remove(seen.iterator().next());
+        }
+        Collections.reverse(fresh);
+        return fresh;
+    }
+
+    /** Says it once while it lasts. */
+    private void warn(String text) {
+        if (!text.isEmpty() && !text.equals(trouble)) {
+            context.err().println("scrimp: " + text);
+        }
+        trouble = text;
+    }
+
+    private void print(List<JsonNode> requests) {
+        for (JsonNode request : requests) {
+            context.out().println(json.getAsBoolean() ? request.toString() : line(request));
+        }
+        context.out().flush();
+    }
+
+    /** One request for people, with the time of this machine's zone. */
+    static String line(JsonNode request) {
+        int status = request.path("status").asInt();
+        long omitted = request.path("omitted").asLong();
+        return "%s  %-12s %3s %6s  %s%s %s%s%s"
+                .formatted(
+                        TIME.format(Instant.parse(request.path("time").asText()).atZone(ZoneId.systemDefault())),
+                        request.path("application").asText("-"),
+                        status == 0 ? "-" : status,
+                        FigureText.time(request.path("duration-seconds").asDouble()),
+                        request.has("client")
+                                ? "%-15s  ".formatted(request.path("client").asText())
+                                : "",
+                        request.path("method").asText(),
+                        request.path("url").asText(),
+                        request.has("error") ? "  " + request.path("error").asText() : "",
+                        omitted > 0 ? "  (after " + omitted + " that were not kept)" : "");
+    }
+}

@@ -1,0 +1,218 @@
+package io.scrimplb.app.monitoring.cli;
+
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.FigureText;
+import io.scrimplb.app.core.cli.ProcessApi;
+import io.scrimplb.app.core.cli.TextTable;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.monitoring.report.StatusView;
+import io.scrimplb.app.monitoring.report.StatusView.App;
+import io.scrimplb.app.monitoring.report.StatusView.Member;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** {@code scrimp status}. */
+public final class StatusCommand implements Callable<Integer> {
+    /** Rows of each table, so that all of it fits on a screen. */
+    private static final int MAX_ROWS = 12;
+
+    /** Problems matter more than the size of a screen. */
+    private static final int MAX_PROBLEMS = 100;
+
+    private final CommandContext context;
+    private final CommandSpec spec;
+    private final ConfigFlags flags;
+    private final OptionSpec json;
+    private final Supplier<Optional<String>> application;
+
+    public StatusCommand(CommandContext context) {
+        this.context = context;
+        this.spec = CommandSpecs.create(
+                "status",
+                "Shows how the applications and the members do.\nApplications with trouble come first, and each problem"
+                        + " has its cure. At a backend, shows what the backend knows.",
+                this,
+                "",
+                "Example:  scrimp status",
+                "          scrimp status blog",
+                "          scrimp status --json | jq .summary",
+                "",
+                "'failing' means that clients get errors although endpoints pass their checks.",
+                "'needs attention' means that one of the listed problems is about it.");
+        this.flags = new ConfigFlags(spec).withProcessAddress();
+        this.json = OptionSpec.builder("--json")
+                .description("Prints all of it as JSON, also what does not fit on a screen")
+                .build();
+        spec.addOption(json);
+        this.application = CommandSpecs.argument(
+                spec, "APP", false, "Shows the routes, endpoints and last failures of this application");
+    }
+
+    public CommandSpec spec() {
+        return spec;
+    }
+
+    @Override
+    public Integer call() throws Exception {
+        LoadedConfig loaded = context.locate(flags);
+        ProcessApi process = ProcessApi.find(loaded);
+        StatusReader reader = new StatusReader(process);
+        Optional<String> name = application.get();
+        if (name.isPresent()) {
+            ApplicationReport report = new ApplicationReport(process, reader, name.get());
+            if (json.getValue() == null) {
+                report.print(context.out());
+            } else {
+                context.out().println(report.json().toPrettyString());
+            }
+            return ExitCode.OK;
+        }
+        ObjectNode all = reader.read();
+
+        StatusView fleet = StatusView.read(reader.ofBackend(), all);
+        String sentence = fleet.backend() ? backendSentence(fleet) : StatusSummary.sentence(fleet);
+        process.find("/api/v1/bans?limit=0")
+                .ifPresent(counts -> all.putObject("bans")
+                        .put("operator", counts.path("operator").asInt())
+                        .put("automatic", counts.path("automatic").asInt()));
+        if (json.getValue() == null) {
+            print(fleet, sentence);
+            printBans(all.path("bans"));
+
+        } else {
+            context.out().println(all.put("summary", sentence).toPrettyString());
+        }
+        return ExitCode.OK;
+    }
+
+    private void print(StatusView fleet, String sentence) {
+        PrintWriter out = context.out();
+        out.println(sentence);
+        if (!fleet.applications().isEmpty()) {
+            out.println();
+            (fleet.backend() ? offered(fleet) : applications(fleet)).forEach(out::println);
+        }
+        out.println();
+        TextTable members = new TextTable("MEMBER", "ROLE", "ADDRESS", "STATE");
+        for (Member member : first(fleet.members())) {
+            boolean silent = fleet.unanswered().contains(member.name());
+            members.row(
+                    member.name(),
+                    member.role().replace('-', ' '),
+                    member.address(),
+                    silent ? "does not answer" : member.state());
+        }
+        members.lines(Integer.MAX_VALUE).forEach(out::println);
+        more(fleet.members(), out);
+        List<String> versions = fleet.applications().stream()
+                .flatMap(application ->
+                        application.versions().stream().map(text -> "- " + application.name() + " " + text))
+                .toList();
+        if (!versions.isEmpty()) {
+            out.println();
+            out.println("VERSIONS");
+            first(versions).forEach(out::println);
+            more(versions, out);
+        }
+        if (!fleet.problems().isEmpty()) {
+            out.println();
+            out.println("PROBLEMS");
+            fleet.problems().stream()
+                    .limit(MAX_PROBLEMS)
+                    .forEach(problem ->
+                            out.println("- " + (problem.error() ? "error: " : "warning: ") + problem.sentence()));
+            if (fleet.problems().size() > MAX_PROBLEMS) {
+                out.println("… and " + (fleet.problems().size() - MAX_PROBLEMS) + " more");
+            }
+        }
+        if (fleet.backend()) {
+            out.println();
+            out.println("A backend does not know the traffic or other backends' applications. Ask a load balancer for"
+                    + " them.");
+        }
+    }
+
+    private void printBans(JsonNode counts) {
+        int byOperator = counts.path("operator").asInt();
+        int automatic = counts.path("automatic").asInt();
+        if (byOperator + automatic > 0) {
+            context.out().println();
+            context.out()
+                    .println("Bans: " + byOperator + " by operators, " + automatic
+                            + " after failed logins. 'scrimp bans' lists them.");
+        }
+    }
+
+    private static List<String> applications(StatusView fleet) {
+        TextTable table =
+                new TextTable("APPLICATION", "STATE", " ENDPOINTS", " REQ/S", " ERRORS/S", " P50", " P99", "DOMAINS");
+        List<App> sorted =
+                fleet.applications().stream().sorted(StatusSummary.BY_TROUBLE).toList();
+        for (App application : first(sorted)) {
+            table.row(
+                    application.name(),
+                    StatusSummary.state(application),
+                    application.fit() + "/" + application.endpoints().size(),
+                    FigureText.rate(application.figures().requests()),
+                    FigureText.rate(application.figures().errors()),
+                    FigureText.time(application.figures().median()),
+                    FigureText.time(application.figures().p99()),
+                    places(application));
+        }
+        List<String> lines = table.lines(Integer.MAX_VALUE);
+        if (sorted.size() > MAX_ROWS) {
+            lines.add("… and " + (sorted.size() - MAX_ROWS) + " more");
+        }
+        return lines;
+    }
+
+    private static List<String> offered(StatusView fleet) {
+        TextTable table = new TextTable("OFFERS", "ROUTES");
+        first(fleet.applications()).forEach(application -> table.row(application.nameAtBackend(), places(application)));
+        return table.lines(Integer.MAX_VALUE);
+    }
+
+    private static String places(App application) {
+        int more = application.domains().size() - 1;
+        return more < 0 ? "" : application.domains().get(0) + (more > 0 ? " and " + more + " more" : "");
+    }
+
+    private static String backendSentence(StatusView fleet) {
+        String offered = fleet.applications().size() == 1
+                ? fleet.applications().get(0).name()
+                : fleet.applications().size() + " applications";
+        boolean joined =
+                fleet.members().stream().anyMatch(member -> member.role().equals("load-balancer"));
+        return joined
+                ? "This backend offers " + offered + " to "
+                        + StatusSummary.count(fleet, "load-balancer", "load balancer")
+                        + (fleet.problems().isEmpty()
+                                ? "."
+                                : ": " + fleet.problems().get(0).sentence())
+                : "This backend has found no load balancer"
+                        + (fleet.problems().isEmpty()
+                                ? "."
+                                : ": " + fleet.problems().get(0).message());
+    }
+
+    private static <T> List<T> first(List<T> all) {
+        return all.subList(0, Math.min(MAX_ROWS, all.size()));
+    }
+
+    private static void more(List<?> all, PrintWriter out) {
+        if (all.size() > MAX_ROWS) {
+            out.println("… and " + (all.size() - MAX_ROWS) + " more");
+        }
+    }
+}

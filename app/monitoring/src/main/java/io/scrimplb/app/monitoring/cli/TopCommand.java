@@ -1,0 +1,98 @@
+package io.scrimplb.app.monitoring.cli;
+
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.ProcessApi;
+import io.scrimplb.app.core.cli.Terminal;
+
+import io.scrimplb.app.monitoring.report.StatusView;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code scrimp top}. */
+public final class TopCommand implements Callable<Integer> {
+    private static final long INTERVAL_MILLIS = 1_000;
+    /** For output that is not a terminal. */
+    private static final int PLAIN_COLUMNS = 160;
+
+    private static final char QUIT = 'q';
+
+    private final CommandContext context;
+    private final CommandSpec spec;
+    private final ConfigFlags flags;
+
+    public TopCommand(CommandContext context) {
+        this.context = context;
+        this.spec = CommandSpecs.create(
+                "top",
+                "Shows the traffic of the applications, renewed every second.\nAsks a load balancer.",
+                this,
+                "",
+                "Example:  scrimp top",
+                "",
+                "q or Ctrl-C ends it, n shows the endpoints, a the applications. r, e, 9 and f",
+                "sort by requests, errors, 99th percentile and requests in flight.",
+                "If the output is not a terminal, it prints the table once.");
+        this.flags = new ConfigFlags(spec).withProcessAddress();
+    }
+
+    public CommandSpec spec() {
+        return spec;
+    }
+
+    @Override
+    public Integer call() throws Exception {
+        StatusReader reader = new StatusReader(ProcessApi.find(context.locate(flags)));
+        TopTable table = new TopTable();
+        if (reader.ofBackend()) {
+            throw new CommandFailure(
+                    ExitCode.FAILURE,
+                    "a backend does not know the traffic; run this at a load balancer, or name its address with"
+                            + " --admin-address");
+        }
+        StatusView fleet = reader.traffic();
+        if (context.interactive().getAsBoolean()) {
+            watch(reader, table, fleet);
+        } else {
+            int rows = fleet.applications().size() + 5;
+            table.lines(fleet, "", rows, PLAIN_COLUMNS).stream()
+                    .limit(rows - 1)
+                    .forEach(line -> context.out().println(line));
+        }
+        return ExitCode.OK;
+    }
+
+    private void watch(StatusReader reader, TopTable table, StatusView first) throws InterruptedException {
+        StatusView fleet = first;
+        String failure = "";
+        try (Terminal terminal = Terminal.open(context.out())) {
+            long next = System.nanoTime();
+            while (true) {
+                terminal.show(table.lines(fleet, failure, terminal.rows(), terminal.columns()));
+                long left = INTERVAL_MILLIS - (System.nanoTime() - next) / 1_000_000;
+                char key = terminal.key(Math.max(0, left));
+                if (key == QUIT) {
+                    return;
+                }
+                table.press(key);
+                if (System.nanoTime() - next >= INTERVAL_MILLIS * 1_000_000) {
+                    try {
+                        fleet = reader.traffic();
+                        failure = "";
+                    } catch (CommandFailure e) {
+                        // It may restart, and then goes on.
+                        failure = "The figures are old: " + e.getMessage();
+                    }
+                    next = System.nanoTime();
+                }
+            }
+        } catch (IOException e) {
+            throw new CommandFailure(
+                    ExitCode.FAILURE, "this terminal cannot be used; 'scrimp top | cat' prints the table once");
+        }
+    }
+}

@@ -1,0 +1,182 @@
+package io.scrimplb.app.monitoring.cli;
+
+import io.scrimplb.app.core.cli.FigureText;
+import io.scrimplb.app.core.cli.TextTable;
+
+import io.scrimplb.app.monitoring.report.StatusView;
+import io.scrimplb.app.monitoring.report.StatusView.App;
+import io.scrimplb.app.monitoring.report.StatusView.Endpoint;
+import io.scrimplb.app.monitoring.report.StatusView.Figures;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The table of {@code scrimp top}: what it shows, and in which order. Not thread-safe. */
+final class TopTable {
+    /** A row moves up only if its value is this much higher than the one above, so that the table stays readable. */
+    private static final double CLEARLY = 1.2;
+
+    /** What rows can be sorted by, with the key that chooses it. */
+    enum Order {
+        REQUESTS('r', "requests"),
+        ERRORS('e', "errors"),
+        P99('9', "p99"),
+        IN_FLIGHT('f', "in flight");
+
+        private final char key;
+        private final String text;
+
+        Order(char key, String text) {
+            this.key = key;
+            this.text = text;
+        }
+
+        private double value(Figures figures) {
+            return switch (this) {
+                case REQUESTS -> figures.requests();
+                case ERRORS -> figures.errors();
+                case P99 -> Double.isNaN(figures.p99()) ? 0 : figures.p99();
+                case IN_FLIGHT -> figures.inFlight();
+            };
+        }
+    }
+
+    private record Row(String name, String where, String state, Figures figures) {
+        String id() {
+            return name + " " + where;
+        }
+    }
+
+    private Order order = Order.REQUESTS;
+    private boolean endpoints;
+    private List<String> before = List.of();
+
+    /** Reacts to a key; ignores those without a meaning. */
+    void press(char key) {
+        if (key == 'a') {
+            endpoints = false;
+        } else if (key == 'n') {
+            endpoints = true;
+        }
+        for (Order each : Order.values()) {
+            if (each.key == key) {
+                order = each;
+                before = List.of();
+            }
+        }
+    }
+
+    /**
+     * The lines for a terminal of this size.
+     *
+     * @param failure why the figures are old; empty if they are not
+     */
+    List<String> lines(StatusView fleet, String failure, int rows, int columns) {
+        List<Row> sorted = sort(endpoints ? endpoints(fleet) : applications(fleet));
+        List<String> lines = new ArrayList<>();
+        lines.add(TextTable.cut(failure.isEmpty() ? headline(fleet) : failure, columns));
+        lines.add("");
+        TextTable table = endpoints
+                ? new TextTable("APPLICATION", "ENDPOINT", " REQ/S", " ERR/S", " P50", " P99", " IN FLIGHT", "STATE")
+                : new TextTable("APPLICATION", " ENDPOINTS", " REQ/S", " ERR/S", " P50", " P99", " IN FLIGHT", "STATE");
+        int room = Math.max(1, rows - lines.size() - 3);
+        for (Row row : sorted.subList(0, Math.min(room, sorted.size()))) {
+            Figures figures = row.figures();
+            table.row(
+                    row.name(),
+                    row.where(),
+                    FigureText.rate(figures.requests()),
+                    FigureText.rate(figures.errors()),
+                    FigureText.time(figures.median()),
+                    FigureText.time(figures.p99()),
+                    String.valueOf(figures.inFlight()),
+                    row.state());
+        }
+        lines.addAll(table.lines(columns));
+        while (lines.size() < rows - 1) {
+            lines.add("");
+        }
+        lines.add(TextTable.cut(help(sorted.size() - room), columns));
+        return lines;
+    }
+
+    private static String headline(StatusView fleet) {
+        double requests = 0;
+        double errors = 0;
+        int inFlight = 0;
+        for (App application : fleet.applications()) {
+            requests += application.figures().requests();
+            errors += application.figures().errors();
+            inFlight += application.figures().inFlight();
+        }
+        String silent = fleet.unanswered().isEmpty()
+                ? ""
+                : " (without " + String.join(", ", fleet.unanswered()) + ", which does not answer)";
+        return FigureText.rate(requests) + " requests/s, " + FigureText.rate(errors) + " errors/s, " + inFlight
+                + " in flight" + silent
+                + StatusSummary.trouble(fleet).map(text -> ". " + text).orElse("");
+    }
+
+    private String help(int hidden) {
+        StringBuilder help = new StringBuilder("q quit  ")
+                .append(endpoints ? "a applications" : "n endpoints")
+                .append("  sort by:");
+        for (Order each : Order.values()) {
+            help.append(each == order ? " [" : " ").append(each.key).append(' ').append(each.text);
+            help.append(each == order ? "]" : "");
+        }
+        return hidden > 0 ? help + "  (" + hidden + " more rows)" : help.toString();
+    }
+
+    private static List<Row> applications(StatusView fleet) {
+        List<Row> rows = new ArrayList<>();
+        for (App application : fleet.applications()) {
+            rows.add(new Row(
+                    application.name(),
+                    application.fit() + "/" + application.endpoints().size(),
+                    StatusSummary.state(application),
+                    application.figures()));
+        }
+        return rows;
+    }
+
+    private static List<Row> endpoints(StatusView fleet) {
+        List<Row> rows = new ArrayList<>();
+        for (App application : fleet.applications()) {
+            for (Endpoint endpoint : application.endpoints()) {
+                String state = endpoint.fit() && !endpoint.isHeld() ? "ok" : endpoint.text();
+                rows.add(new Row(application.name(), endpoint.address(), state, endpoint.figures()));
+            }
+        }
+        return rows;
+    }
+
+    /** Starts with the last order. New rows come last, and all rise to their place at once. */
+    private List<Row> sort(List<Row> rows) {
+        Map<String, Integer> places = new HashMap<>();
+        before.forEach(id -> places.put(id, places.size()));
+        List<Row> sorted = new ArrayList<>(rows);
+        if (before.isEmpty()) {
+            sorted.sort((a, b) -> Double.compare(value(b), value(a)));
+        } else {
+            sorted.sort((a, b) -> Integer.compare(
+                    places.getOrDefault(a.id(), places.size()), places.getOrDefault(b.id(), places.size())));
+            for (int i = 1; i < sorted.size(); i++) {
+                Row row = sorted.get(i);
+                int place = i;
+                while (place > 0 && value(row) > CLEARLY * value(sorted.get(place - 1))) {
+                    sorted.set(place, sorted.get(place - 1));
+                    place--;
+                }
+                sorted.set(place, row);
+            }
+        }
+        before = sorted.stream().map(Row::id).toList();
+        return sorted;
+    }
+
+    private double value(Row row) {
+        return order.value(row.figures());
+    }
+}

@@ -1,0 +1,5 @@
+/** The commands {@code status}, {@code top}, {@code logs} and {@code doctor}. */
+@NullMarked
+package io.scrimplb.app.monitoring.cli;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,83 @@
+package io.scrimplb.app.monitoring.console;
+
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The files of the console. Everybody may read them, because they contain no data; the page asks for a token when the
+ * API wants one. Thread-safe.
+ */
+public final class ConsoleFiles {
+    static final String PAGE = "index.html";
+    private static final String PREACT = "/META-INF/resources/webjars/preact/10.28.0/";
+    private static final String HTM = "/META-INF/resources/_static/htm/3.1.1/";
+
+    /** Only files and requests of this address. No inline script or style, no frame, no base address. */
+    private static final String POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
+            + " img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+    private static final String SCRIPT = "text/javascript; charset=utf-8";
+    private static final String STYLE = "text/css; charset=utf-8";
+
+    /** Names in requests, with the type and the place of each file. */
+    static final Map<String, ConsoleFile> FILES = Map.ofEntries(
+            script("main.js"),
+            script("api.js"),
+            script("format.js"),
+            script("ui.js"),
+            script("changes.js"),
+            script("actions.js"),
+            script("overview.js"),
+            script("application.js"),
+            script("editor.js"),
+            script("settings.js"),
+            script("machines.js"),
+            script("requests.js"),
+            script("events.js"),
+            script("lists.js"),
+            script("charts.js"),
+            script("flow.js"),
+            Map.entry("console.css", new ConsoleFile(STYLE, "console.css")),
+            Map.entry("icon.svg", new ConsoleFile("image/svg+xml", "icon.svg")),
+            Map.entry("preact.js", new ConsoleFile(SCRIPT, PREACT + "dist/preact.umd.js")),
+            Map.entry("hooks.js", new ConsoleFile(SCRIPT, PREACT + "hooks/dist/hooks.umd.js")),
+            Map.entry("htm.js", new ConsoleFile(SCRIPT, HTM + "dist/htm.umd.js")));
+
+    private ConsoleFiles() {}
+
+    /** @param place name of the resource, relative to this package unless it begins with a slash */
+    record ConsoleFile(String type, String place) {
+        byte[] read() throws IOException {
+            try (InputStream in = ConsoleFiles.class.getResourceAsStream(place)) {
+                if (in == null) {
+                    throw new FileNotFoundException(place + " is not in the jar");
+                }
+                return in.readAllBytes();
+            }
+        }
+    }
+
+    public static List<Resource> resources() {
+        ConsoleFile page = new ConsoleFile("text/html; charset=utf-8", PAGE);
+        return List.of(
+                new Resource("GET", "/", Access.PUBLIC, request -> reply(page)),
+                new Resource("GET", "/console/{file}", Access.PUBLIC, request -> {
+                    ConsoleFile file = FILES.get(request.variable("file"));
+                    return file == null ? Reply.text(404, "the console has no such file") : reply(file);
+                }));
+    }
+
+    private static Reply reply(ConsoleFile file) throws IOException {
+        return Reply.of(file.type(), file.read()).with("Content-Security-Policy", POLICY);
+    }
+
+    private static Map.Entry<String, ConsoleFile> script(String name) {
+        return Map.entry(name, new ConsoleFile(SCRIPT, name));
+    }
+}

@@ -1,0 +1,127 @@
+package io.scrimplb.app.monitoring.doctor;
+
+import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.core.process.SocketTable;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Application;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.HttpListenerSpec;
+import io.scrimplb.proxy.spec.ListenerSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.RouteSpec;
+import io.scrimplb.proxy.spec.TunnelAddress;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.seed.address.PrivateAddresses;
+import java.net.InetSocketAddress;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Looks for ways around {@code auth}, and for passwords that travel in clear text. Stateless. */
+final class AuthCheck {
+
+    static final String NAME = "auth";
+
+    private AuthCheck() {}
+
+    /**
+     * At a load balancer.
+     *
+     * @param listensEverywhere whether the program at an address of this machine also listens on all others
+     */
+    static List<Diagnosis> run(ProxySpec spec, Predicate<InetSocketAddress> listensEverywhere) {
+        Map<String, Set<String>> hosts = spec.routes().stream()
+                .collect(Collectors.groupingBy(
+                        RouteSpec::upstream, Collectors.mapping(RouteSpec::host, Collectors.toSet())));
+        Map<Boolean, List<UpstreamSpec>> byAuth = spec.upstreams().stream()
+                .collect(Collectors.partitioningBy(upstream ->
+                        AuthSpec.protects(upstream.filters(), hosts.getOrDefault(upstream.name(), Set.of()))));
+        List<UpstreamSpec> guarded = byAuth.getOrDefault(true, List.of());
+        Set<String> warnings = new LinkedHashSet<>();
+        for (UpstreamSpec upstream : guarded) {
+            for (EndpointSpec endpoint : upstream.endpoints()) {
+                InetSocketAddress address = endpoint.address();
+                byAuth.getOrDefault(false, List.of()).stream()
+                        .filter(other -> other.endpoints().stream()
+                                .anyMatch(one -> one.address().equals(address)))
+                        .forEach(other -> warnings.add(upstream.name() + " can be reached without auth through "
+                                + other.name() + ", which has the same endpoint: give both the same auth, or make them"
+                                + " one application with unless"));
+                if (TunnelAddress.is(address.getAddress()) || endpoint.child().isPresent()) {
+                    continue;
+                }
+                if (!PrivateAddresses.isPrivate(address.getAddress())) {
+                    warnings.add(upstream.name() + " runs at the public address " + AddressText.of(address)
+                            + ", where auth does not protect it: let only the load balancers through its firewall,"
+                            + " or use a tunnel");
+                } else if (address.getAddress().isLoopbackAddress() && listensEverywhere.test(address)) {
+                    warnings.add(openPort(upstream.name(), address.getPort()));
+                }
+            }
+            clearTextPort(spec, upstream.name())
+                    .ifPresent(
+                            port -> warnings.add(upstream.name() + " gets passwords or sessions in clear text at port "
+                                    + port + ": use certificates, and neither plain-http nor plain-ports"));
+        }
+        return warnings.isEmpty() && !guarded.isEmpty()
+                ? List.of(
+                        Diagnosis.ok(
+                                NAME,
+                                "this load balancer sees no way around it; for open ports, run scrimp doctor on the backends too"))
+                : warnings.stream().map(line -> Diagnosis.warning(NAME, line)).toList();
+    }
+
+    /** Behind a trusted proxy, a port without TLS is usual. */
+    private static Optional<String> clearTextPort(ProxySpec spec, String application) {
+        Set<String> unencrypted = spec.listeners().stream()
+                .filter(listener -> listener instanceof HttpListenerSpec http
+                        && !http.tls()
+                        && http.redirectPort().isEmpty()
+                        && spec.trustedProxies().isEmpty())
+                .map(ListenerSpec::name)
+                .collect(Collectors.toSet());
+        return spec.routes().stream()
+                .filter(route -> route.upstream().equals(application)
+                        && (route.plain() || unencrypted.contains(route.listener())))
+                .map(RouteSpec::listener)
+                .findFirst();
+    }
+
+    /** At a backend, which knows only the filters of its own applications. */
+    static List<Diagnosis> run(List<Application> applications, IntPredicate isOpen) {
+        return applications.stream()
+                .filter(application -> application.hasPort()
+                        && application.host() == null
+                        && hasAuth(application.options().settings())
+                        && isOpen.test(application.applicationPort()))
+                .map(application ->
+                        Diagnosis.warning(NAME, openPort(application.name(), application.applicationPort())))
+                .toList();
+    }
+
+    private static boolean hasAuth(@Nullable String settings) {
+        return settings != null
+                && ApplicationDefaults.BUILT_IN
+                        .with(settings, fault -> {})
+                        .filter(own -> AuthSpec.isAmong(own.filters()))
+                        .isPresent();
+    }
+
+    /** Whether another program listens on a port at all addresses. The ports of this process let only load balancers in. */
+    static boolean listensEverywhere(int port) {
+        return SocketTable.listeners(port).stream()
+                .anyMatch(socket -> socket.local().getAddress().isAnyLocalAddress() && !PortOwner.isOwn(socket));
+    }
+
+    private static String openPort(String application, int port) {
+        return application + " listens at port " + port + " on all addresses of this machine, where auth does not"
+                + " protect it: let it listen only where the load balancer reaches it, or close the port in the firewall";
+    }
+}

@@ -1,0 +1,160 @@
+package io.scrimplb.app.monitoring.doctor;
+
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.seed.address.PrivateAddresses;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/** Checks whether the domains of the applications lead to a load balancer of this cluster. Stateless. */
+final class DomainCheck {
+    static final String NAME = "dns";
+
+    /** Looks up all addresses of a name. */
+    interface Lookup {
+        InetAddress[] all(String name) throws UnknownHostException;
+    }
+
+    /** Domains that are looked up. */
+    private static final int MAX_DOMAINS = 200;
+
+    private static final int THREADS = 16;
+    /** For all names. A name server that does not answer keeps the system waiting for 10 s. */
+    private static final int SECONDS = 5;
+    /** Domains in one line. */
+    private static final int MAX_LISTED = 5;
+    /** Stands for any name that a wildcard covers. */
+    private static final String ANY_LABEL = "scrimp-doctor.";
+
+    private DomainCheck() {}
+
+    /** @param own addresses at which clients may reach the load balancers */
+    static List<Diagnosis> run(Collection<String> domains, Set<InetAddress> own, Lookup lookup)
+            throws InterruptedException {
+        if (domains.isEmpty()) {
+            return List.of(Diagnosis.ok(NAME, "no application has a domain"));
+        }
+        Map<String, List<InetAddress>> found = new ConcurrentSkipListMap<>();
+        Queue<String> waiting =
+                new ConcurrentLinkedQueue<>(domains.stream().limit(MAX_DOMAINS).toList());
+        CountDownLatch left = new CountDownLatch(waiting.size());
+        boolean complete;
+        try {
+            for (int i = 0; i < Math.min(THREADS, domains.size()); i++) {
+                var unused = Worker.runOnce("check-dns", () -> {
+                    for (String domain = waiting.poll(); domain != null; domain = waiting.poll()) {
+                        try {
+                            found.put(domain, Arrays.asList(lookup.all(domain.replace("*.", ANY_LABEL))));
+                        } catch (UnknownHostException e) {
+                            found.put(domain, List.of());
+                        }
+                        left.countDown();
+                    }
+                });
+            }
+            complete = left.await(SECONDS, TimeUnit.SECONDS);
+        } finally {
+            waiting.clear();
+        }
+        return evaluate(new TreeMap<>(found), own, complete);
+    }
+
+    private static List<Diagnosis> evaluate(
+            Map<String, List<InetAddress>> found, Set<InetAddress> own, boolean complete) {
+        List<String> right = new ArrayList<>();
+        List<String> absent = new ArrayList<>();
+        List<String> foreign = new ArrayList<>();
+        List<String> translated = new ArrayList<>();
+        found.forEach((domain, addresses) -> {
+            if (addresses.isEmpty()) {
+                absent.add(domain);
+            } else if (own.containsAll(addresses)) {
+                right.add(domain);
+            } else {
+                InetAddress other = addresses.stream()
+                        .filter(address -> !own.contains(address))
+                        .findFirst()
+                        .orElseThrow();
+                // Behind address translation (NAT), the load balancers do not know their public addresses.
+                boolean known = PrivateAddresses.isPrivate(other)
+                        || own.stream().anyMatch(ours -> !PrivateAddresses.isPrivate(ours) && sameFamily(ours, other));
+                (known ? foreign : translated).add(domain + " (" + other.getHostAddress() + ")");
+            }
+        });
+        String wanted = own.stream()
+                .sorted((a, b) -> Boolean.compare(PrivateAddresses.isPrivate(a), PrivateAddresses.isPrivate(b)))
+                .findFirst()
+                // A record has no room for the name of a network interface.
+                .map(address -> ", such as " + address.getHostAddress().replaceFirst("%.*", ""))
+                .orElse("");
+        List<Diagnosis> findings = new ArrayList<>();
+        if (!right.isEmpty()) {
+            findings.add(
+                    Diagnosis.ok(NAME, list(right) + (right.size() == 1 ? " leads" : " lead") + " to this cluster"));
+        }
+        if (!absent.isEmpty()) {
+            findings.add(Diagnosis.warning(
+                    NAME,
+                    list(absent) + (absent.size() == 1 ? " has" : " have")
+                            + " no address in DNS, so clients do not find " + (absent.size() == 1 ? "it" : "them")
+                            + ": add a record with the address of a load"
+                            + " balancer" + wanted));
+        }
+        if (!foreign.isEmpty()) {
+            findings.add(Diagnosis.warning(
+                    NAME,
+                    list(foreign) + (foreign.size() == 1 ? " leads" : " lead")
+                            + " to an address that no load balancer of this cluster has: correct the record" + wanted
+                            + ", unless a proxy of yours is there"));
+        }
+        if (!translated.isEmpty()) {
+            findings.add(Diagnosis.unknown(
+                    NAME,
+                    list(translated) + (translated.size() == 1 ? " leads" : " lead")
+                            + " elsewhere or to an address that is translated to this cluster; the load balancers know"
+                            + " only their private addresses"));
+        }
+        if (!complete) {
+            findings.add(Diagnosis.unknown(NAME, "the name servers did not answer in time for all domains"));
+        }
+        return findings;
+    }
+
+    /** The domains in the routes of applications, which look like {@code :443 blog.example.com/}. */
+    static Set<String> domains(List<ApplicationStatus> applications) {
+        Set<String> domains = new TreeSet<>();
+        for (ApplicationStatus application : applications) {
+            for (String route : application.routes()) {
+                String host = route.substring(route.indexOf(' ') + 1).split("[/ ]", 2)[0];
+                if (host.indexOf('.') > 0 && !host.matches("[0-9.]+") && !host.endsWith(".localhost")) {
+                    domains.add(host);
+                }
+            }
+        }
+        return domains;
+    }
+
+    private static String list(List<String> names) {
+        int more = names.size() - MAX_LISTED;
+        return names.stream().limit(MAX_LISTED).collect(Collectors.joining(", "))
+                + (more > 0 ? " and " + more + " more" : "");
+    }
+
+    private static boolean sameFamily(InetAddress one, InetAddress other) {
+        return one.getAddress().length == other.getAddress().length;
+    }
+}

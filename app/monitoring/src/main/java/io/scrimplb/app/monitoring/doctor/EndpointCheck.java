@@ -1,0 +1,177 @@
+package io.scrimplb.app.monitoring.doctor;
+
+import io.scrimplb.app.core.process.ConnectProbe;
+import io.scrimplb.app.core.process.ConnectProbe.Result;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.EndpointLabels;
+import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.proxy.spec.TunnelAddress;
+import io.scrimplb.proxy.telemetry.EndpointFact;
+import io.scrimplb.seed.Seed;
+import io.scrimplb.seed.address.HostAddresses;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Looks for endpoints that accept no connection, and are not on the list of problems yet. Stateless. */
+final class EndpointCheck {
+    static final String NAME = "applications";
+
+    /**
+     * Endpoints that are tried. If all of them are silent, that takes 6 s, less than {@link Doctor#LIMIT}. A fleet with
+     * more has its health checks for the others.
+     */
+    private static final int MAX_ENDPOINTS = 4 * ConnectProbe.PARALLEL;
+    /** Enough for a lost packet, which is sent again after 1 s. */
+    private static final Duration CONNECT = Duration.ofMillis(1_500);
+
+    private EndpointCheck() {}
+
+    /**
+     * Connects to all endpoints that have a TCP port.
+     *
+     * @param reported names of the applications that have a known problem; they are not reported again
+     */
+    static List<Diagnosis> run(List<ApplicationStatus> applications, Set<String> reported) {
+        if (applications.isEmpty()) {
+            return List.of(Diagnosis.warning(
+                    NAME, "there is none yet: run scrimp add NAME=PORT,DOMAIN, or start a backend on another machine"));
+        }
+        List<Diagnosis> findings =
+                connect(applications.stream().filter(one -> !one.isUdp()).toList(), reported);
+        notAsked(applications.stream().filter(ApplicationStatus::isUdp).map(ApplicationStatus::name), reported)
+                .ifPresent(findings::add);
+        return findings;
+    }
+
+    /** The line for applications with the protocol udp that have no known problem. */
+    static Optional<Diagnosis> notAsked(Stream<String> udp, Set<String> reported) {
+        String names = udp.filter(name -> !reported.contains(name))
+                .distinct()
+                .sorted()
+                .limit(10)
+                .collect(Collectors.joining(", "));
+        return names.isEmpty()
+                ? Optional.empty()
+                : Optional.of(Diagnosis.unknown(
+                        NAME,
+                        "no problem is known of " + names
+                                + ", but by UDP only a real client can tell whether an application answers"));
+    }
+
+    private static List<Diagnosis> connect(List<ApplicationStatus> applications, Set<String> reported) {
+        Map<InetSocketAddress, String> tried = new LinkedHashMap<>();
+        Map<String, Result> results = new LinkedHashMap<>();
+        for (ApplicationStatus application : applications) {
+            for (EndpointStatus endpoint : application.endpoints()) {
+                if (endpoint.address().equals(EndpointStatus.RESPONDS) || endpoint.isHeld()) {
+                    results.put(endpoint.address(), Result.OPEN);
+                    continue;
+                }
+                InetSocketAddress address = address(endpoint.address());
+                if (endpoint.facts().containsKey(EndpointFact.SLEEPING)) {
+                    // It has failed to start, which is a known problem.
+                    continue;
+                }
+                if (isWanted(endpoint) && TunnelAddress.is(address.getAddress())) {
+                    results.put(endpoint.address(), Result.OPEN);
+                } else if (isWanted(endpoint) && tried.size() < MAX_ENDPOINTS) {
+                    tried.put(address, endpoint.address());
+                }
+            }
+        }
+        ConnectProbe.connect(tried.keySet(), CONNECT)
+                .forEach((address, result) -> results.put(tried.getOrDefault(address, ""), result));
+        List<Diagnosis> findings = new ArrayList<>();
+        applications.forEach(application -> evaluate(application, results, reported, findings));
+        long healthy = count(applications, results, EnumSet.of(Result.OPEN));
+        if (healthy > 0) {
+            // Without those that are out of service on purpose.
+            long all = count(applications, results, EnumSet.allOf(Result.class))
+                    + applications.stream()
+                            .filter(application -> application.endpoints().isEmpty())
+                            .count();
+            boolean held = applications.stream()
+                    .flatMap(one -> one.endpoints().stream())
+                    .anyMatch(EndpointStatus::isHeld);
+            findings.add(
+                    0,
+                    Diagnosis.ok(
+                            NAME,
+                            healthy + " of " + all + " accept connections"
+                                    + (held ? ", or will when they are needed" : "")));
+        }
+        return findings;
+    }
+
+    /** Null if it was not tried. No socket leads into a tunnel, so there it counts what the proxy has found for this application. */
+    private static @Nullable Result result(EndpointStatus endpoint, Map<String, Result> results) {
+        Result found = results.get(endpoint.address());
+        return found != null
+                        && !endpoint.isHeld()
+                        && EndpointLabels.isInternal(endpoint.address())
+                        && endpoint.facts().containsKey(EndpointFact.EJECTED)
+                ? Result.REFUSED
+                : found;
+    }
+
+    /** Whether it is in service. */
+    private static boolean isWanted(EndpointStatus endpoint) {
+        return !endpoint.facts().containsKey(EndpointFact.DRAINING)
+                && !endpoint.facts().containsKey(EndpointFact.DISABLED);
+    }
+
+    /** Applications with such a result. */
+    private static long count(
+            List<ApplicationStatus> applications, Map<String, Result> results, EnumSet<Result> wanted) {
+        return applications.stream()
+                .filter(application -> application.endpoints().stream()
+                        .map(endpoint -> result(endpoint, results))
+                        .anyMatch(result -> result != null && wanted.contains(result)))
+                .count();
+    }
+
+    private static void evaluate(
+            ApplicationStatus application, Map<String, Result> results, Set<String> reported, List<Diagnosis> to) {
+        String name = application.name();
+        if (reported.contains(name)) {
+            return;
+        }
+        for (EndpointStatus endpoint : application.endpoints()) {
+            Result result = result(endpoint, results);
+            if (result != null && result != Result.OPEN && isWanted(endpoint)) {
+                to.add(Diagnosis.fault(
+                        NAME,
+                        name + " " + result.text() + " at " + endpoint.label() + ": " + remedy(endpoint, result)));
+            }
+        }
+    }
+
+    private static String remedy(EndpointStatus endpoint, Result result) {
+
+        InetAddress host = address(endpoint.address()).getAddress();
+        if (TunnelAddress.is(host) || host.isLoopbackAddress() || HostAddresses.isLocal(host)) {
+            // An application of this machine is also found at loopback.
+            return "start it, or correct its port";
+        }
+        return result == Result.REFUSED
+                ? "start it there, or let it listen on that address and not only on 127.0.0.1"
+                : "check that the machine runs, and open the port in its firewall";
+    }
+
+    /** Reads {@code ADDRESS:PORT}. Looks up no name, because endpoints have addresses. */
+    private static InetSocketAddress address(String text) {
+        Seed parsed = Seed.parse(text, Seed.DEFAULT_PORT);
+        return new InetSocketAddress(parsed.address(), parsed.port());
+    }
+}

@@ -1,0 +1,232 @@
+package io.scrimplb.app.monitoring.doctor;
+
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.peers.Codec;
+import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.app.core.process.ConnectProbe;
+import io.scrimplb.app.core.process.ConnectProbe.Result;
+import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.membership.Member;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Asks the other load balancers how they see this one: which of its ports they reach, what time it is there, and which
+ * version they have. Answers them, too. Thread-safe; only {@link #probe} blocks.
+ *
+ * <p>A load balancer connects only to the address that the asking one has in the cluster. So nobody can use it to look
+ * for open ports elsewhere.
+ */
+public final class PeerProbe implements Feature {
+    /**
+     * How another load balancer sees this one.
+     *
+     * @param name name of the other one
+     * @param observation empty if it did not answer in time
+     */
+    record PeerResult(String name, Optional<Observation> observation) {}
+
+    /**
+     * An answer.
+     *
+     * @param ahead how far the other clock is ahead of this one; negative if it is behind
+     */
+    record Observation(String version, Duration ahead, Map<Integer, Result> ports) {}
+
+    /** On the wire: {@code ID PORT,…}. The ports of {@link #quic} are negative, so versions without HTTP/3 skip them. */
+    private record Request(String id, List<Integer> ports) {
+        String encode() {
+            return id + " " + ports.stream().map(String::valueOf).collect(Collectors.joining(","));
+        }
+
+        static Request decode(String text) {
+            String[] words = text.split(" ", 2);
+            return new Request(
+                    words[0],
+                    Stream.of(words[1].split(",", -1))
+                            .limit(MAX_PORTS)
+                            .map(Integer::valueOf)
+                            .filter(port -> port != 0 && port >= -0xFFFF && port <= 0xFFFF)
+                            .toList());
+        }
+    }
+
+    /** On the wire: {@code ID VERSION RECEIVED SENT PORT=RESULT,…}. The times are in milliseconds since the epoch. */
+    private record Response(String id, String version, long receivedAt, long sentAt, Map<Integer, Result> ports) {
+        String encode() {
+            StringJoiner results = new StringJoiner(",");
+            ports.forEach(
+                    (port, result) -> results.add(port + "=" + result.name().toLowerCase(Locale.ROOT)));
+            return id + " " + version + " " + receivedAt + " " + sentAt + " " + results;
+        }
+
+        static Response decode(String text) {
+            String[] words = text.strip().split("[ ,=]", -1);
+            Map<Integer, Result> ports = new TreeMap<>();
+            for (int i = 4; i < words.length; i += 2) {
+                ports.put(Integer.valueOf(words[i]), Result.valueOf(words[i + 1].toUpperCase(Locale.ROOT)));
+            }
+            return new Response(words[0], words[1], Long.parseLong(words[2]), Long.parseLong(words[3]), ports);
+        }
+    }
+
+    /** @param sentAt milliseconds since the epoch */
+    private record Pending(long sentAt, CompletableFuture<Observation> observation) {}
+
+    /** For one connection. Enough for a lost packet, which is sent again after 1 s. */
+    private static final Duration CONNECT = Duration.ofMillis(2_500);
+    /** For all answers. A blocked port takes all of {@link #CONNECT}, and the rest must do for a busy load balancer. */
+    private static final Duration LIMIT = Duration.ofSeconds(6);
+    /** Ports in a question. More are not needed, and an answer must not take long. */
+    private static final int MAX_PORTS = 100;
+    /** Questions that wait. Others are dropped. */
+    private static final int MAX_QUEUED_REQUESTS = 8;
+
+    private final String version;
+    private final Clock clock;
+    private final Duration limit;
+    private final Peers peers;
+    private final Topic<Request> requests;
+    private final Topic<Response> responses;
+    private final Worker worker = Worker.named("doctor");
+    private final Semaphore queueSlots = new Semaphore(MAX_QUEUED_REQUESTS);
+    private final Map<String, Pending> pending = new ConcurrentHashMap<>();
+    private final AtomicLong ids = new AtomicLong();
+
+    public PeerProbe(Peers peers) {
+        this(peers, Version.current(), Clock.systemUTC(), LIMIT);
+    }
+
+    /**
+     * @param version of this program; without spaces
+     * @param limit for all responses
+     */
+    PeerProbe(Peers peers, String version, Clock clock, Duration limit) {
+        this.peers = peers;
+        this.version = version;
+        this.clock = clock;
+        this.limit = limit;
+        this.requests = peers.topic("doctor-ask", new Codec<>(Request::encode, Request::decode));
+        this.responses = peers.topic("doctor-answer", new Codec<>(Response::encode, Response::decode));
+    }
+
+    @Override
+    public void open(FeatureContext context) {
+        // Not on the worker, because the time of arrival counts.
+        requests.subscribe(Runnable::run, (from, request) -> {
+            long receivedAt = clock.millis();
+            if (queueSlots.tryAcquire()) {
+                worker.execute(() -> {
+                    queueSlots.release();
+                    respond(from, request, receivedAt);
+                });
+            }
+        });
+        responses.subscribe(Runnable::run, this::receive);
+    }
+
+    /** How questions and answers name a UDP port with HTTP/3. Other ports are TCP. */
+    static int quic(int port) {
+        return -port;
+    }
+
+    /** Asks all other load balancers at once. Blocks for 6 s at most. */
+    List<PeerResult> probe(Collection<Integer> ports) {
+        String id = Long.toString(ids.incrementAndGet(), Character.MAX_RADIX);
+        long deadline = System.nanoTime() + limit.toNanos();
+        Map<Member, Pending> sent = new LinkedHashMap<>();
+        try {
+            for (Member other : peers.view().map(PeerView::others).orElse(List.of())) {
+                Pending request = new Pending(clock.millis(), new CompletableFuture<>());
+                sent.put(other, request);
+                pending.put(key(id, other), request);
+                requests.send(
+                        other.id(),
+                        new Request(id, ports.stream().limit(MAX_PORTS).toList()));
+            }
+            List<PeerResult> peerResults = new ArrayList<>();
+            sent.forEach((other, request) -> peerResults.add(new PeerResult(other.name(), await(request, deadline))));
+            return peerResults;
+        } finally {
+            sent.keySet().forEach(other -> pending.remove(key(id, other)));
+        }
+    }
+
+    private static Optional<Observation> await(Pending request, long deadlineNanos) {
+        try {
+            return Optional.of(request.observation().get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return Optional.empty();
+        } catch (ExecutionException | TimeoutException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static String key(String id, Member from) {
+        return id + " " + from.id();
+    }
+
+    private void respond(Member to, Request request, long receivedAt) {
+        InetAddress host = to.address().getAddress();
+        if (host == null) {
+            return;
+        }
+        Map<Boolean, List<InetSocketAddress>> byTcp = request.ports().stream()
+                .collect(Collectors.partitioningBy(
+                        port -> port > 0,
+                        Collectors.mapping(port -> new InetSocketAddress(host, Math.abs(port)), Collectors.toList())));
+        List<InetSocketAddress> wanted = byTcp.getOrDefault(true, List.of());
+        // At the same time, because a firewall makes each of the two wait for its whole limit.
+        var byQuic = Worker.callOnce("check-quic", () -> QuicProbe.ask(byTcp.getOrDefault(false, List.of()), CONNECT));
+        Map<Integer, Result> results = new LinkedHashMap<>();
+        ConnectProbe.connect(wanted, CONNECT).forEach((address, result) -> results.put(address.getPort(), result));
+        try {
+            byQuic.get().forEach((address, result) -> results.put(quic(address.getPort()), result));
+        } catch (ExecutionException tooManyOpenFiles) {
+            // These ports have no result, which the other one reports as unknown.
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        responses.send(to.id(), new Response(request.id(), version, receivedAt, clock.millis(), results));
+    }
+
+    /** The clock skew is computed as in NTP (RFC 5905, 8), so the time that the connections took does not matter. */
+    private void receive(Member from, Response response) {
+        Pending request = pending.get(key(response.id(), from));
+        if (request != null) {
+            long ahead = (response.receivedAt() - request.sentAt() + response.sentAt() - clock.millis()) / 2;
+            request.observation()
+                    .complete(new Observation(response.version(), Duration.ofMillis(ahead), response.ports()));
+        }
+    }
+
+    @Override
+    public void close() {
+        worker.close();
+    }
+}

@@ -1,0 +1,77 @@
+package io.scrimplb.app.monitoring.doctor;
+
+import io.scrimplb.app.core.process.SocketTable;
+import io.scrimplb.app.routing.registry.ListenPort;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Finds the program that listens on a port. Reads Linux's {@code /proc} (proc(5)). Stateless. */
+final class PortOwner {
+    private static final Path PROC = Path.of("/proc");
+
+    private PortOwner() {}
+
+    /**
+     * The program as {@code nginx (process 1234)}.
+     *
+     * @return empty if none listens, or if this user may not see it
+     */
+    static Optional<String> of(ListenPort port) {
+        Set<String> sockets = SocketTable.listeners(port.number(), port.udp()).stream()
+                .map(socket -> "socket:[" + socket.inode() + "]")
+                .collect(Collectors.toSet());
+        if (sockets.isEmpty()) {
+            return Optional.empty();
+        }
+        try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, "[0-9]*")) {
+            for (Path process : processes) {
+                if (hasOne(process, sockets)) {
+                    return Optional.of(name(process) + " (process " + process.getFileName() + ")");
+                }
+            }
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+        return Optional.empty();
+    }
+
+    /** Whether a socket belongs to this process. */
+    static boolean isOwn(SocketTable.Entry socket) {
+        return hasOne(PROC.resolve("self"), Set.of("socket:[" + socket.inode() + "]"));
+    }
+
+    private static boolean hasOne(Path process, Set<String> sockets) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(process.resolve("fd"))) {
+            for (Path file : files) {
+                if (sockets.contains(target(file))) {
+                    return true;
+                }
+            }
+        } catch (IOException e) {
+            // It belongs to another user, or has ended.
+            return false;
+        }
+        return false;
+    }
+
+    private static String target(Path file) {
+        try {
+            return Files.readSymbolicLink(file).toString();
+        } catch (IOException e) {
+            return "";
+        }
+    }
+
+    private static String name(Path process) {
+        try {
+            return Files.readString(process.resolve("comm")).strip();
+        } catch (IOException e) {
+            return "a program";
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package io.scrimplb.app.monitoring.doctor;
+
+import io.scrimplb.app.core.process.ConnectProbe.Result;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.PortUnreachableException;
+import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * Tries whether UDP ports lead to a QUIC server. Such a server answers a packet of an unknown version with the versions that it knows
+ * (RFC 9000, 6), so this needs no QUIC library and opens no connection. Stateless.
+ */
+final class QuicProbe {
+    /** A server ignores a shorter first packet (RFC 9000, 14.1). */
+    private static final int PACKET_BYTES = 1200;
+
+    private static final byte LONG_HEADER = (byte) 0xC0;
+    /** Reserved for this purpose (RFC 9000, 15). */
+    private static final int UNKNOWN_VERSION = 0x1A2A3A4A;
+    /** Time after which a packet counts as lost and is sent again. */
+    private static final long REPEAT_MILLIS = 500;
+
+    private QuicProbe() {}
+
+    /**
+     * Tries all addresses at once. Blocks for the time limit at most, and ends if the thread is interrupted.
+     *
+     * @return a result for each address, in the order of the addresses
+     */
+    static Map<InetSocketAddress, Result> ask(Collection<InetSocketAddress> addresses, Duration limit)
+            throws IOException {
+        Map<InetSocketAddress, Result> results = new LinkedHashMap<>();
+        List<DatagramChannel> channels = new ArrayList<>();
+        long end = System.nanoTime() + limit.toNanos();
+        try (Selector selector = Selector.open()) {
+            for (InetSocketAddress address : addresses) {
+                results.put(address, Result.SILENT);
+                DatagramChannel channel = DatagramChannel.open();
+                channels.add(channel);
+                channel.configureBlocking(false).register(selector, SelectionKey.OP_READ, address);
+            }
+            while (results.containsValue(Result.SILENT)
+                    && end - System.nanoTime() > 0
+                    && !Thread.currentThread().isInterrupted()) {
+                for (SelectionKey key : selector.keys()) {
+                    InetSocketAddress address = (InetSocketAddress) key.attachment();
+                    if (results.get(address) == Result.SILENT) {
+                        results.put(address, step((DatagramChannel) key.channel(), address));
+                    } else {
+                        key.interestOps(0);
+                    }
+                }
+                if (results.containsValue(Result.SILENT)) {
+                    selector.select(key -> {}, REPEAT_MILLIS);
+                }
+            }
+        } finally {
+            for (DatagramChannel channel : channels) {
+                channel.close();
+            }
+        }
+        return results;
+    }
+
+    /** Reads the answer if there is one, and otherwise asks again. */
+    private static Result step(DatagramChannel channel, InetSocketAddress address) {
+        try {
+            if (!channel.isConnected()) {
+                channel.connect(address);
+            }
+            ByteBuffer packet = ByteBuffer.allocate(PACKET_BYTES);
+            if (channel.read(packet) > 0) {
+                // Version Negotiation has a long header and the version 0.
+                return packet.get(0) < 0 && packet.getInt(1) == 0 ? Result.OPEN : Result.REFUSED;
+            }
+            packet.put(LONG_HEADER).putInt(UNKNOWN_VERSION);
+            // The connection ids of the destination and of the source.
+            packet.put((byte) Long.BYTES).putLong(ThreadLocalRandom.current().nextLong());
+            packet.put((byte) Long.BYTES).putLong(ThreadLocalRandom.current().nextLong());
+            channel.write(packet.clear());
+            return Result.SILENT;
+        } catch (PortUnreachableException e) {
+            return Result.REFUSED;
+        } catch (IOException e) {
+            return Result.UNREACHABLE;
+        }
+    }
+}

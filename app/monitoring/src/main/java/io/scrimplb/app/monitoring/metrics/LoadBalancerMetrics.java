@@ -1,0 +1,89 @@
+package io.scrimplb.app.monitoring.metrics;
+
+import io.scrimplb.app.core.metrics.Metrics.Descriptor;
+import io.scrimplb.app.core.certificates.CertificateSource;
+import io.scrimplb.app.core.certificates.CertificateStatus;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.proxy.telemetry.TrafficCounters;
+import io.scrimplb.proxy.transport.MemoryBudget;
+import io.scrimplb.proxy.transport.MemoryBudget.Area;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+/** The meters of those parts of a load balancer that are not features. Sources are asked at each scrape, on any thread. */
+public final class LoadBalancerMetrics {
+    private static final Descriptor CERTIFICATE_EXPIRY = new Descriptor(
+            "scrimp_certificate_expiry_seconds", "Time until a certificate expires. Negative after that.");
+    private static final Descriptor MAINTENANCE = new Descriptor(
+            "scrimp_maintenance", "1 for an application that is closed for maintenance. Others have no series.");
+    private static final Descriptor BUFFER_MEMORY = new Descriptor(
+            "scrimp_buffer_memory_bytes", "Memory for network buffers, including what is kept for later.");
+    private static final Descriptor BUFFERS_WAITING = new Descriptor(
+            "scrimp_buffers_waiting_bytes", "Memory of network buffers that wait for slow clients and applications.");
+    private static final Descriptor MEMORY_BUDGET_USED = new Descriptor(
+            "scrimp_memory_budget_used_ratio",
+            "Part of the memory for connections that is in use. At 1, connections are closed.");
+    private static final Descriptor STALLED_CLOSED = new Descriptor(
+            "scrimp_stalled_connections_closed_total",
+            "Connections that were closed because the memory for connections was used up.");
+
+    /** Certificate files with series of their own. The others share one, which shows the first to expire. */
+    static final int MAX_CERTIFICATES = 200;
+
+    private LoadBalancerMetrics() {}
+
+    /** Adds the traffic of the proxy. {@code labels} says what people call the endpoint at an address. */
+    public static void traffic(Metrics metrics, TrafficCounters source, UnaryOperator<String> labels) {
+        metrics.bind(meters -> meters.getPrometheusRegistry().register(new TrafficCollector(source, labels)));
+    }
+
+    /** Adds the memory budget of the connections. */
+    public static void memory(Metrics metrics, MemoryBudget budget) {
+        metrics.gauge(BUFFER_MEMORY, budget::takenBufferBytes);
+        metrics.gauge(BUFFERS_WAITING, () -> budget.used(Area.BUFFERS));
+        metrics.gauge(MEMORY_BUDGET_USED, budget::utilization);
+        metrics.counter(STALLED_CLOSED, budget::evicted);
+    }
+
+    /** Adds the applications that are closed for maintenance, so that alert rules can be silent about them. */
+    public static void maintenance(Metrics metrics, Supplier<? extends Collection<String>> closed) {
+        metrics.gauges(MAINTENANCE, "app", () -> {
+            Map<String, Integer> series = new HashMap<>();
+            for (String name : new TreeSet<>(closed.get())) {
+                series.put(series.size() < TrafficCollector.MAX_APPLICATIONS ? name : CardinalityLimit.OTHER, 1);
+            }
+            return series;
+        });
+    }
+
+    /** Adds the time until certificates expire. Ordered ones share a series, because their host names come and go with applications. */
+    public static void certificates(Metrics metrics, Supplier<List<CertificateStatus>> source) {
+        metrics.gauges(CERTIFICATE_EXPIRY, "certificate", () -> secondsLeft(source.get()));
+    }
+
+    private static Map<String, Double> secondsLeft(List<CertificateStatus> certificates) {
+        Map<String, Double> all = new TreeMap<>();
+        Instant now = Instant.now();
+        for (CertificateStatus status : certificates) {
+            if (status.notAfter() != null) {
+                String label =
+                        status.origin() == CertificateSource.ACME ? CertificateSource.ACME.label() : status.name();
+                all.merge(label, Duration.between(now, status.notAfter()).toMillis() / 1e3, Math::min);
+            }
+        }
+        Map<String, Double> series = new HashMap<>();
+        all.entrySet().stream()
+                .sorted(Map.Entry.comparingByValue())
+                .forEachOrdered(left -> series.putIfAbsent(
+                        series.size() < MAX_CERTIFICATES ? left.getKey() : CardinalityLimit.OTHER, left.getValue()));
+        return series;
+    }
+}

@@ -1,0 +1,152 @@
+package io.scrimplb.app.monitoring.report;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.routing.control.ListenerStatus;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.registry.RouteChanges;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import io.scrimplb.proxy.spec.ConditionalSpec;
+import io.scrimplb.proxy.spec.DenySpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.RateLimitSpec;
+import io.scrimplb.proxy.spec.RespondSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** How clients reach an application, and what keeps some of them out: the part of its row that comes from the configuration. Immutable. */
+final class ApplicationAccess {
+    /** The kinds of protection, in the order in which they are listed. */
+    private static final List<String> KINDS =
+            List.of("password", "login", "client-certificate", "allow", "deny", "rate-limit");
+
+    private static final int MAX_MACHINES = 100;
+
+    private final List<ListenerStatus> listeners;
+    private final Map<String, List<FilterSpec>> filters = new HashMap<>();
+    private final SharedConfig shared;
+
+    /** @param names of the applications that will be described */
+    ApplicationAccess(List<ListenerStatus> listeners, ProxySpec spec, SharedConfig shared, Set<String> names) {
+        this.listeners = listeners;
+        this.shared = shared;
+        for (UpstreamSpec upstream : spec.upstreams()) {
+            if (names.contains(upstream.name())) {
+                filters.put(upstream.name(), upstream.filters());
+            }
+        }
+    }
+
+    void describe(ApplicationStatus application, int maxUrls, ObjectNode row) {
+        List<ParsedRoute> routes =
+                application.routes().stream().map(ParsedRoute::of).toList();
+        List<String> urls =
+                routes.stream().flatMap(route -> url(route).stream()).distinct().toList();
+        row.put("url-count", urls.size());
+        put(row, "urls", urls.stream().limit(maxUrls));
+        if (urls.isEmpty()) {
+            put(
+                    row,
+                    "ports",
+                    routes.stream()
+                            .map(route -> route.listener() + (application.isUdp() ? "" : "/tcp"))
+                            .distinct());
+        }
+        put(
+                row,
+                "machines",
+                application.endpoints().stream()
+                        .map(EndpointStatus::machine)
+                        .filter(name -> !name.isEmpty())
+                        .distinct()
+                        .limit(MAX_MACHINES));
+        List<FilterSpec> inForce = filters.getOrDefault(application.name(), List.of());
+        protection(
+                RouteChanges.reached(inForce),
+                routes.stream().map(ParsedRoute::host).distinct().toList(),
+                row);
+        for (FilterSpec filter : inForce) {
+            if (filter instanceof RespondSpec respond && !respond.location().isEmpty() && !row.has("redirect")) {
+                row.put("redirect", respond.location());
+            }
+        }
+        shared.application(application.name()).maintenance(Instant.now()).ifPresent(closed -> {
+            ObjectNode maintenance = row.putObject("maintenance").put("message", closed.message());
+            closed.until().ifPresent(end -> maintenance.put("until", end.toString()));
+        });
+    }
+
+    private static void put(ObjectNode row, String field, Stream<String> texts) {
+        texts.forEach(text -> row.withArray(field).add(text));
+    }
+
+    /** Empty for a wildcard and for raw TCP. */
+    private Optional<String> url(ParsedRoute route) {
+        if (route.host().isEmpty() || route.host().startsWith("*")) {
+            return Optional.empty();
+        }
+        boolean secure = route.path().isEmpty()
+                || listeners.stream()
+                        .anyMatch(listener -> listener.name().equals(route.listener())
+                                && listener.protocol().equals("https"));
+        String port = route.listener().equals(secure ? "443" : "80") ? "" : ":" + route.listener();
+        return Optional.of((secure ? "https://" : "http://")
+                + route.host()
+                + port
+                + (route.path().equals("/") ? "" : route.path()));
+    }
+
+    private static void protection(List<FilterSpec> filters, List<String> hosts, ObjectNode row) {
+        Set<String> some = new HashSet<>();
+        Map<String, Set<String>> wholeHosts = new HashMap<>();
+        for (FilterSpec filter : filters) {
+            String kind = kind(filter.unconditional());
+            List<String> covered = kind.isEmpty() ? List.of() : AuthSpec.hostsOf(filter, hosts);
+            if (!covered.isEmpty()) {
+                some.add(kind);
+                if (appliesToWholeHosts(filter)) {
+                    wholeHosts.computeIfAbsent(kind, first -> new HashSet<>()).addAll(covered);
+                }
+            }
+        }
+        put(row, "protection", KINDS.stream().filter(some::contains));
+        put(
+                row,
+                "partly",
+                KINDS.stream()
+                        .filter(kind -> some.contains(kind)
+                                && !wholeHosts.getOrDefault(kind, Set.of()).containsAll(hosts)));
+    }
+
+    private static boolean appliesToWholeHosts(FilterSpec filter) {
+        return !(filter instanceof ConditionalSpec conditional)
+                || Stream.concat(Stream.of(conditional.when()), conditional.unless().stream())
+                        .allMatch(condition ->
+                                !condition.needsHttp() && condition.clients().isEmpty());
+    }
+
+    /** Empty for a filter that keeps nobody out. */
+    private static String kind(FilterSpec filter) {
+        if (filter instanceof AuthSpec auth) {
+            return auth.login().isEmpty() ? "password" : "login";
+        }
+        if (filter instanceof ClientCertificateSpec) {
+            return "client-certificate";
+        }
+        if (filter instanceof RateLimitSpec) {
+            return "rate-limit";
+        }
+        return filter instanceof AllowSpec ? "allow" : filter instanceof DenySpec ? "deny" : "";
+    }
+}

@@ -1,0 +1,53 @@
+package io.scrimplb.app.monitoring.report;
+
+import io.scrimplb.app.routing.status.ClusterEvent;
+
+import io.scrimplb.app.core.process.Difference;
+import io.scrimplb.app.core.store.Configuration;
+import io.scrimplb.app.core.store.Document;
+import io.scrimplb.app.core.store.Revision;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Writes changes of the shared configuration to the {@link EventLog}, with who made them. Thread-safe. */
+public final class ConfigurationChanges implements Consumer<Configuration> {
+    private final EventLog events;
+    private final Set<String> known = new HashSet<>();
+    private @Nullable Configuration before;
+
+    public ConfigurationChanges(EventLog events) {
+        this.events = events;
+    }
+
+    /** Takes the current configuration. The first one is not news. */
+    @Override
+    public synchronized void accept(Configuration now) {
+        Difference<Document> changed = now.since(before == null ? Configuration.EMPTY : before);
+        for (Document document : changed.added()) {
+            Revision current = document.current();
+            if (before != null && !known.contains(current.id())) {
+                events.add(new ClusterEvent(
+                        ClusterEvent.Severity.INFO,
+                        "configuration-changed",
+                        current.key().toString(),
+                        text(current),
+                        current.id()));
+            }
+        }
+        changed.removed().forEach(document -> known.remove(document.current().id()));
+        changed.added().forEach(document -> known.add(document.current().id()));
+        before = now;
+    }
+
+    /** Whether nothing has changed the document since this revision, so that it can be undone. */
+    public synchronized boolean isCurrent(String revision) {
+        return known.contains(revision);
+    }
+
+    private static String text(Revision revision) {
+        String did = revision.content().isPresent() ? "changed by " : "deleted by ";
+        return did + revision.author() + (revision.comment().isEmpty() ? "" : ": " + revision.comment());
+    }
+}

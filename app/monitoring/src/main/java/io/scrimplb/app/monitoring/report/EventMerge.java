@@ -1,0 +1,89 @@
+package io.scrimplb.app.monitoring.report;
+
+import io.scrimplb.app.routing.status.ProblemJson;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Merges the events of several load balancers. What several have seen at about the same time is one event. Stateless. */
+final class EventMerge {
+    /** Load balancers notice the same thing at different times, and their clocks may differ. */
+    static final Duration SAME = Duration.ofSeconds(15);
+
+    private record Seen(String loadBalancer, Instant time, ObjectNode event) {}
+
+    private EventMerge() {}
+
+    /** The question that finds out which events after a moment are new: it also asks for some before. */
+    static String from(String query) {
+        return EventQuery.parse(query).shifted(SAME.negated()).text();
+    }
+
+    /** The events that a query asks for, the newest last, each with the names of those who have seen it. */
+    static List<ObjectNode> merge(Map<String, ArrayNode> byName, String query) {
+        List<Seen> all = new ArrayList<>();
+        byName.forEach((name, events) -> {
+            for (JsonNode node : events) {
+                if (node instanceof ObjectNode event) {
+                    time(event).ifPresent(time -> all.add(new Seen(name, time, event)));
+                }
+            }
+        });
+        all.sort(Comparator.comparing(Seen::time).thenComparing(Seen::loadBalancer));
+        Map<String, Seen> latest = new HashMap<>();
+        List<ObjectNode> merged = new ArrayList<>();
+        for (Seen seen : all) {
+            Seen first = latest.get(text(seen.event));
+            if (first != null
+                    && !first.loadBalancer.equals(seen.loadBalancer)
+                    && !names(first.event).contains(seen.loadBalancer)
+                    && seen.time.isBefore(first.time.plus(SAME))) {
+                first.event.withArray(ProblemJson.SEEN_BY).add(seen.loadBalancer);
+            } else {
+                latest.put(text(seen.event), seen);
+                seen.event.putArray(ProblemJson.SEEN_BY).add(seen.loadBalancer);
+                merged.add(seen.event);
+            }
+        }
+        EventQuery wanted = EventQuery.parse(query);
+        merged.removeIf(event -> time(event).filter(wanted.since()::isBefore).isEmpty());
+        return merged.subList(Math.max(0, merged.size() - wanted.limit()), merged.size());
+    }
+
+    /** Empty if a load balancer of another version writes it in another way. */
+    static Optional<Instant> time(JsonNode event) {
+        try {
+            return Optional.of(Instant.parse(event.path("time").asText()));
+        } catch (DateTimeParseException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static List<String> names(ObjectNode event) {
+        List<String> names = new ArrayList<>();
+        event.path(ProblemJson.SEEN_BY).forEach(name -> names.add(name.asText()));
+        return names;
+    }
+
+    /** Equal for events that say the same. */
+    static String text(JsonNode event) {
+        String kind = event.path("kind").asText();
+        String what = kind
+                + '\n'
+                + event.path("object").asText()
+                + event.path("revision").asText();
+        return FailureEvents.KINDS.contains(kind)
+                ? what
+                : what + '\n' + event.path("message").asText();
+    }
+}

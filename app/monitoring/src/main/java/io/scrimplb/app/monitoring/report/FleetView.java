@@ -1,0 +1,268 @@
+package io.scrimplb.app.monitoring.report;
+
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.ProblemJson;
+import io.scrimplb.app.routing.traffic.TrafficStats;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.monitoring.accesslog.LogQuery;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Role;
+import java.lang.ref.WeakReference;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The state of the whole cluster, merged from the answers of all load balancers. An answer takes less than a second. It says who did not
+ * answer, and is shared by everybody who asks for the same within half a second. Thread-safe.
+ */
+public final class FleetView implements Feature {
+    private static final long CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    /** Questions whose answers are kept. */
+    private static final int MAX_CACHED = 64;
+
+    private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
+
+    /**
+     * The last answer to a question. Its lock lets others who ask the same wait for the same answer. The answer may have megabytes, so the
+     * garbage collector can take it.
+     */
+    private static final class CacheEntry {
+        private long takenNanos;
+        private WeakReference<ObjectNode> answer = new WeakReference<>(null);
+    }
+
+    private final LocalReport local;
+    private final FleetExchange exchange;
+    private final UsageReports usage;
+    private final HostReport host = new HostReport();
+    private final EventLog events;
+    private final Map<String, CacheEntry> cache = new LinkedHashMap<>();
+
+    public FleetView(LocalReport local, EventLog events, TrafficHistory history, Peers peers) {
+        this(local, events, history, peers, FleetExchange.LIMIT, Clock.systemUTC());
+    }
+
+    /**
+     * @param limit how long to wait for the answers of the others
+     * @param clock that events and history use, too
+     */
+    FleetView(LocalReport local, EventLog events, TrafficHistory history, Peers peers, Duration limit, Clock clock) {
+        this.local = local;
+        this.events = events;
+        this.usage = new UsageReports(local, history, events);
+        FleetExchange.Source source = (part, argument) -> switch (part) {
+            case APPLICATIONS -> local.applications(argument);
+            case LOAD_BALANCERS -> local.loadBalancer();
+            case MEMBERS -> local.members();
+            case ROUTES -> local.routes(argument);
+            case LISTENERS -> local.listeners();
+            case CERTIFICATES -> local.certificates();
+            case SEEDS -> local.seeds();
+            case PROBLEMS -> ProblemJson.write(local.recentStatus().problems());
+            case EVENTS -> events.since(argument);
+            case REQUESTS -> local.requests(argument);
+            case LOG -> local.log(LogQuery.parse(argument));
+            case HISTORY -> history.read(HistoryQuery.parse(argument));
+            case OVERVIEW -> usage.overview(OverviewQuery.parse(argument));
+            case USAGE -> usage.days(argument);
+            case MACHINES -> host.read(local.recentStatus());
+        };
+        this.exchange = new FleetExchange(source, peers, Worker.named("fleet"), limit, clock);
+    }
+
+    @Override
+    public void open(FeatureContext context) {
+        exchange.subscribe();
+    }
+
+    /**
+     * A part of the state.
+     *
+     * @param argument name of an application, or the time of the last known event; empty for everything
+     * @return an object with the list; must not be changed
+     */
+    public ObjectNode read(FleetPart part, String argument) {
+        CacheEntry cached = cached(part.label() + ' ' + argument);
+        synchronized (cached) {
+            ObjectNode answer = cached.answer.get();
+            if (answer == null || System.nanoTime() - cached.takenNanos > CACHE_NANOS) {
+                answer = query(part, argument);
+                cached.answer = new WeakReference<>(answer);
+                cached.takenNanos = System.nanoTime();
+            }
+            return answer;
+        }
+    }
+
+    /** See {@link LocalReport#recentStatus}. */
+    public AdminStatus recentStatus() {
+        return local.recentStatus();
+    }
+
+    /** When machines have left the cluster last, by their names, as far as the events of this load balancer tell. */
+    public Map<String, Instant> departures() {
+        return events.departures();
+    }
+
+    private CacheEntry cached(String query) {
+        synchronized (cache) {
+            CacheEntry found = cache.remove(query);
+            if (found == null) {
+                found = new CacheEntry();
+            }
+            cache.put(query, found);
+            if (cache.size() > MAX_CACHED) {
+                cache.remove(cache.keySet().iterator().next());
+            }
+            return found;
+        }
+    }
+
+    private ObjectNode query(FleetPart part, String argument) {
+        Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+        FleetExchange.Responses responses =
+                exchange.query(part, part == FleetPart.EVENTS ? EventMerge.from(argument) : argument);
+        Map<String, String> names = names();
+        // The own answer first, so that its texts count.
+        Map<String, ArrayNode> byName = new LinkedHashMap<>();
+        byName.put(names.getOrDefault("", "this"), responses.entries().get(""));
+        Map<String, ArrayNode> others = new TreeMap<>();
+        responses.entries().forEach((id, entries) -> {
+            if (!id.isEmpty()) {
+                others.put(names.getOrDefault(id, id), entries);
+            }
+        });
+        byName.putAll(others);
+        ObjectNode merged = JSON.objectNode();
+        merged.put("at", now.toString());
+        ArrayNode answered = merged.putArray("answered");
+        byName.keySet().forEach(answered::add);
+        ArrayNode unanswered = merged.putArray("unanswered");
+        responses.unanswered().stream()
+                .map(id -> names.getOrDefault(id, id))
+                .sorted()
+                .forEach(unanswered::add);
+        ArrayNode list = merged.putArray(part.label());
+        switch (part) {
+            case APPLICATIONS -> {
+                ApplicationMerge applications = new ApplicationMerge();
+                byName.forEach(applications::add);
+                applications.writeTo(list);
+            }
+            case LOAD_BALANCERS -> loadBalancers(byName, list);
+            case EVENTS -> EventMerge.merge(byName, argument).forEach(list::add);
+            case REQUESTS -> requests(byName, LocalReport.MAX_REQUESTS, list);
+            case LOG -> requests(byName, LogQuery.parse(argument).limit(), list);
+            case HISTORY -> HistoryMerge.merge(HistoryQuery.parse(argument), byName, list.addObject());
+            case OVERVIEW -> UsageReports.mergeOverview(OverviewQuery.parse(argument), byName, list);
+            case USAGE -> usage.mergeDays(byName, list);
+            case PROBLEMS ->
+                ProblemJson.merge(
+                        byName,
+                        exchange.others().stream()
+                                .filter(other -> responses.unanswered().contains(other.id()))
+                                .map(Member::name)
+                                .toList(),
+                        list);
+            default -> union(byName, list);
+        }
+        return merged;
+    }
+
+    /** Names of load balancers by their ids. That of this one has the key "". */
+    private Map<String, String> names() {
+        Map<String, String> names = new HashMap<>();
+        for (Member other : exchange.others()) {
+            names.put(other.id(), other.name());
+        }
+        for (MemberStatus member : local.recentStatus().members()) {
+            names.put(member.self() ? "" : member.id(), member.handle());
+        }
+        return names;
+    }
+
+    /** Entries that are the same except for the time since when are shown once. */
+    private static void union(Map<String, ArrayNode> byName, ArrayNode list) {
+        Map<JsonNode, ObjectNode> merged = new LinkedHashMap<>();
+        byName.forEach((name, entries) -> {
+            for (JsonNode node : entries) {
+                if (node instanceof ObjectNode entry) {
+                    JsonNode since = entry.path("since");
+                    ObjectNode key = entry.deepCopy().without("since");
+                    ObjectNode first = merged.putIfAbsent(key, entry);
+                    ObjectNode shown = first == null ? entry : first;
+                    if (since.asText().compareTo(shown.path("since").asText()) < 0) {
+                        shown.set("since", since);
+                    }
+                    shown.withArray(ProblemJson.SEEN_BY).add(name);
+                }
+            }
+        });
+        merged.values().forEach(list::add);
+    }
+
+    /** The newest first. */
+    private static void requests(Map<String, ArrayNode> byName, int limit, ArrayNode list) {
+        List<ObjectNode> all = new ArrayList<>();
+        byName.forEach((name, entries) -> entries.forEach(entry -> {
+            if (entry instanceof ObjectNode request) {
+                all.add(request.put("load-balancer", name));
+            }
+        }));
+        all.sort(Comparator.comparing(
+                        (ObjectNode request) -> request.path("time").asText())
+                .reversed());
+        all.stream().limit(limit).forEach(list::add);
+    }
+
+    /** One entry for each load balancer in the cluster, also for those that did not answer. */
+    private void loadBalancers(Map<String, ArrayNode> byName, ArrayNode list) {
+        Map<String, TrafficStats> figures = new HashMap<>();
+        byName.forEach((name, entries) -> figures.put(name, TrafficStats.read(entries.path(0))));
+        double all = figures.values().stream()
+                .mapToDouble(TrafficStats::requestsPerSecond)
+                .sum();
+        List<MemberStatus> members = new ArrayList<>(local.status().members());
+        members.removeIf(member -> member.role() != Role.LOAD_BALANCER);
+        for (MemberStatus member : members) {
+            ObjectNode entry = list.addObject();
+            entry.put("name", member.handle());
+            entry.put("id", member.id());
+            entry.put("address", member.address());
+            entry.put("state", member.condition().label());
+            entry.put("self", member.self());
+            ArrayNode reported = byName.get(member.handle());
+            entry.put("answered", reported != null);
+            if (reported != null && reported.path(0) instanceof ObjectNode own) {
+                entry.setAll(own);
+                TrafficStats traffic = figures.getOrDefault(member.handle(), new TrafficStats());
+                traffic.writeForClient(entry);
+                entry.put("share", all == 0 ? 0 : TrafficStats.rounded(traffic.requestsPerSecond() / all));
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        exchange.close();
+    }
+}

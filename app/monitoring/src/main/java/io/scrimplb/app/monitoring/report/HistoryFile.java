@@ -1,0 +1,133 @@
+package io.scrimplb.app.monitoring.report;
+
+import io.scrimplb.app.core.process.state.SavedState;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.concurrent.TimeUnit;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
+
+/**
+ * A file with a part of the history: a list of entries, compressed and in Base64. The checksum of the compression shows whether it is damaged or
+ * cut. Not thread-safe.
+ */
+final class HistoryFile {
+    /** Compressed bytes after which further entries are left out. As text, the file then has less than the 4 MB of a {@link SavedState}. */
+    static final int MAX_BYTES = 2_800_000;
+
+    /** A larger file is written less often, so that it wears the disk by 170 MB a day at most, */
+    private static final int BYTES_PER_SECOND = 2_000;
+
+    /** but at least this often. */
+    private static final Duration LONGEST_PAUSE = Duration.ofMinutes(15);
+
+    private static final int FORMAT = 1;
+
+    interface Writer {
+        void write(Output out) throws IOException;
+    }
+
+    interface Reader {
+        void read(Input in) throws IOException;
+    }
+
+    static final class Output extends DataOutputStream {
+        private final ByteArrayOutputStream compressed;
+
+        private Output(ByteArrayOutputStream compressed) throws IOException {
+            super(new BufferedOutputStream(new GZIPOutputStream(compressed)));
+            this.compressed = compressed;
+        }
+
+        /** Returns false if the file is full. An entry may have 100 kB. */
+        boolean beginEntry() throws IOException {
+            if (compressed.size() >= MAX_BYTES) {
+                return false;
+            }
+            writeBoolean(true);
+            return true;
+        }
+    }
+
+    static final class Input extends DataInputStream {
+        private Input(byte[] compressed) throws IOException {
+            super(new BufferedInputStream(new GZIPInputStream(new ByteArrayInputStream(compressed))));
+        }
+
+        boolean hasEntry() throws IOException {
+            return readBoolean();
+        }
+    }
+
+    private final SavedState file;
+    private final Writer content;
+    private final Duration shortestPause;
+    private long dueNanos;
+
+    /** @param firstNanos when it may be written first, as {@link System#nanoTime()} */
+    HistoryFile(SavedState file, Writer content, Duration shortestPause, long firstNanos) {
+        this.file = file;
+        this.content = content;
+        this.shortestPause = shortestPause;
+        this.dueNanos = firstNanos;
+    }
+
+    static String encode(Writer content) {
+        ByteArrayOutputStream compressed = new ByteArrayOutputStream();
+        try (Output out = new Output(compressed)) {
+            out.writeByte(FORMAT);
+            content.write(out);
+            out.writeBoolean(false);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return Base64.getEncoder().encodeToString(compressed.toByteArray());
+    }
+
+    /** The reader gets nothing from a text that is damaged. */
+    static void decode(String text, Reader reader) throws IOException {
+        byte[] compressed = Base64.getDecoder().decode(text);
+        try (Input whole = new Input(compressed);
+                Input in = new Input(compressed)) {
+            whole.transferTo(OutputStream.nullOutputStream());
+            if (in.readByte() != FORMAT) {
+                throw new IOException("unknown format");
+            }
+            reader.read(in);
+        }
+    }
+
+    /** Reads what an earlier run has saved. Blocks. */
+    void load(Reader reader) {
+        var unused = file.read(text -> {
+            decode(text, reader);
+            return true;
+        });
+        file.holds(() -> encode(content));
+    }
+
+    boolean isDue(long nowNanos) {
+        return nowNanos - dueNanos >= 0;
+    }
+
+    /** Does not wait for the disk. */
+    void save(long nowNanos) {
+        String text = encode(content);
+        long seconds = Math.min(LONGEST_PAUSE.toSeconds(), text.length() / BYTES_PER_SECOND);
+        dueNanos = nowNanos + Math.max(shortestPause.toNanos(), TimeUnit.SECONDS.toNanos(seconds));
+        var unused = file.save(() -> text).thenAccept(failure -> {
+            if (failure.isEmpty()) {
+                file.holds(() -> encode(content));
+            }
+        });
+    }
+}

@@ -1,0 +1,138 @@
+package io.scrimplb.app.monitoring.report;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.proxy.telemetry.LatencyDistribution;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+
+/** Adds the series of several load balancers, step by step. Stateless. */
+final class HistoryMerge {
+    /** Load balancers take their samples at different moments, so the newest step may be missing in some series. */
+    private static final int LATE_STEPS = 2;
+
+    private static final double MICROS_PER_SECOND = 1e6;
+    private static final double[] PERCENTILES = {0.5, 0.95, 0.99};
+    private static final String[] PERCENTILE_FIELDS = {"p50-seconds", "p95-seconds", "p99-seconds"};
+
+    /** Gives a sketch its weight in thousandths, so that a load balancer with few requests counts, too. */
+    private static final double MIN_WEIGHT = 0.001;
+
+    private HistoryMerge() {}
+
+    /**
+     * Merges series of {@link TrafficHistory#read}.
+     *
+     * @param byName the series by load balancer
+     * @param into gets {@code start}, {@code step-seconds}, and the series
+     */
+    static void merge(HistoryQuery query, Map<String, ArrayNode> byName, ObjectNode into) {
+        List<JsonNode> parts = new ArrayList<>();
+        byName.forEach((loadBalancer, entries) -> {
+            if (query.scope() != HistoryQuery.Scope.LOAD_BALANCER
+                    || query.name().equals(loadBalancer)) {
+                entries.forEach(parts::add);
+            }
+        });
+        int points = HistorySpan.POINTS;
+        int stepSeconds = query.span().stepSeconds();
+        int last = parts.isEmpty() ? query.span().stepAt(Instant.now().getEpochSecond()) : last(parts);
+        int first = last - points + 1;
+        into.put("start", Instant.ofEpochSecond((long) first * stepSeconds).toString());
+        into.put("step-seconds", stepSeconds);
+        TrafficSeries.FIELDS.forEach(field -> sum(field, false, parts, first, into.putArray(field)));
+        for (String count : List.of("requests", "errors", "bytes")) {
+            sum(count + "-per-second", true, parts, first, into.putArray(count));
+        }
+        percentiles(parts, first, points, into);
+    }
+
+    /** The newest step that all have, except those that stopped taking samples. */
+    private static int last(List<JsonNode> parts) {
+        int newest = parts.stream().mapToInt(HistoryMerge::last).max().orElse(0);
+        return parts.stream()
+                .mapToInt(HistoryMerge::last)
+                .filter(last -> last >= newest - LATE_STEPS)
+                .min()
+                .orElse(0);
+    }
+
+    private static int last(JsonNode part) {
+        return part.path(TrafficHistory.LAST).asInt();
+    }
+
+    /** @param asCounts whether to turn rates into the counts of each step */
+    private static void sum(String field, boolean asCounts, List<JsonNode> parts, int first, ArrayNode sums) {
+        for (int step = first; step < first + HistorySpan.POINTS; step++) {
+            double sum = 0;
+            boolean known = false;
+            for (JsonNode part : parts) {
+                int index = index(part, field, step);
+                JsonNode value = part.path(field).path(index);
+                known |= value.isNumber();
+                sum += value.asDouble()
+                        * (asCounts
+                                ? part.path(TrafficSeries.OBSERVED).path(index).asDouble()
+                                : 1);
+            }
+            if (!known) {
+                sums.addNull();
+            } else if (asCounts) {
+                sums.add(Math.round(sum));
+            } else {
+                sums.add(TrafficSeries.rounded(sum));
+            }
+        }
+    }
+
+    /** Where a step is in a series; its size or -1 if it is not there. */
+    private static int index(JsonNode part, String field, int step) {
+        int size = part.path(field).size();
+        int index = step - (last(part) - size + 1);
+        return index < 0 || index >= size ? -1 : index;
+    }
+
+    private static void percentiles(List<JsonNode> parts, int first, int points, ObjectNode into) {
+        List<byte[]> sketches = parts.stream().map(HistoryMerge::sketches).toList();
+        List<ArrayNode> series = new ArrayList<>();
+        for (String field : PERCENTILE_FIELDS) {
+            series.add(into.putArray(field));
+        }
+        for (int step = first; step < first + points; step++) {
+            LatencyDistribution sum = new LatencyDistribution();
+            for (int i = 0; i < parts.size(); i++) {
+                int index = index(parts.get(i), TrafficHistory.REQUESTS, step);
+                byte[] of = sketches.get(i);
+                if (index >= 0 && (index + 1) * LatencySketch.BYTES <= of.length) {
+                    double requests = parts.get(i)
+                            .path(TrafficHistory.REQUESTS)
+                            .path(index)
+                            .asDouble();
+                    LatencySketch.addTo(sum, of, index * LatencySketch.BYTES, Math.max(MIN_WEIGHT, requests));
+                }
+            }
+            for (int i = 0; i < PERCENTILES.length; i++) {
+                if (sum.count() == 0) {
+                    series.get(i).addNull();
+                } else {
+                    double seconds = sum.percentile(PERCENTILES[i]);
+                    series.get(i).add(Math.round(seconds * MICROS_PER_SECOND) / MICROS_PER_SECOND);
+                }
+            }
+        }
+    }
+
+    private static byte[] sketches(JsonNode part) {
+        try {
+            return Base64.getDecoder()
+                    .decode(part.path(TrafficHistory.LATENCIES).asText());
+        } catch (IllegalArgumentException e) {
+            // From a load balancer of another version. Its other figures still count.
+            return new byte[0];
+        }
+    }
+}

@@ -1,0 +1,166 @@
+package io.scrimplb.app.monitoring.report;
+
+import io.scrimplb.app.routing.status.AdminStatus;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.EndpointLabels;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.proxy.spec.ProxySpec;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All that the first page of the console shows. It chooses the applications of a page from the own status, and asks the load balancers only about
+ * these. So its size and its cost hardly grow with the number of applications. Thread-safe.
+ */
+public final class Overview {
+    /** Applications of a page. */
+    public static final int MAX_ROWS = 100;
+
+    private static final int MAX_PROBLEMS = 20;
+    private static final int PROBLEMS_OF_ROW = 3;
+    private static final int URLS_OF_ROW = 5;
+    private static final int URLS_OF_ONE = 100;
+    private static final String PROBLEMS = "problems";
+
+    private final FleetView fleet;
+    private final Supplier<ProxySpec> spec;
+    private final Supplier<SharedConfig> shared;
+    private final Supplier<String> https;
+
+    /** @param https {@code acme}, {@code files} or {@code off} */
+    public Overview(FleetView fleet, Supplier<ProxySpec> spec, Supplier<SharedConfig> shared, Supplier<String> https) {
+        this.fleet = fleet;
+        this.spec = spec;
+        this.shared = shared;
+        this.https = https;
+    }
+
+    /**
+     * One page of the applications, those with errors first, then those with warnings, then by name.
+     *
+     * @param filter a part of a name, domain, machine or address; empty for all
+     * @param limit 0 to {@link #MAX_ROWS}
+     */
+    public ObjectNode page(HistorySpan span, String filter, int offset, int limit) {
+        JsonNode problems = fleet.read(FleetPart.PROBLEMS, "").path(PROBLEMS);
+        Map<String, List<JsonNode>> byApplication = byApplication(problems);
+        AdminStatus status = fleet.recentStatus();
+        String wanted = filter.strip().toLowerCase(Locale.ROOT);
+        List<ApplicationStatus> matched = new ArrayList<>(status.applications());
+        matched.removeIf(application -> !wanted.isEmpty() && !matches(application, wanted));
+        matched.sort(
+                Comparator.comparingInt((ApplicationStatus application) -> rank(byApplication.get(application.name())))
+                        .thenComparing(ApplicationStatus::name));
+        List<ApplicationStatus> page =
+                matched.stream().skip(offset).limit(limit).toList();
+        List<String> names = page.stream().map(ApplicationStatus::name).toList();
+
+        ObjectNode answer = fleet.read(FleetPart.OVERVIEW, new OverviewQuery(span, false, names).text())
+                .deepCopy();
+        JsonNode entries = answer.remove(FleetPart.OVERVIEW.label());
+        status.members().stream().filter(MemberStatus::self).forEach(self -> answer.put("self", self.host()));
+
+        answer.put("secured", status.secured()).put("https", https.get());
+        answer.setAll((ObjectNode) entries.get(0));
+        answer.withObject("/totals")
+                .put("applications", status.applications().size())
+                .put(
+                        "machines",
+                        status.members().stream()
+                                .map(MemberStatus::host)
+                                .distinct()
+                                .count());
+        answer.put("problem-count", problems.size());
+        ArrayNode first = answer.putArray(PROBLEMS);
+        for (int i = 0; i < Math.min(MAX_PROBLEMS, problems.size()); i++) {
+            first.add(problems.get(i));
+        }
+        answer.put("matched", matched.size());
+        ArrayNode rows = answer.putArray("applications");
+        var access = new ApplicationAccess(status.listeners(), spec.get(), shared.get(), Set.copyOf(names));
+        for (ApplicationStatus application : page) {
+            row(entries, application.name(), byApplication).ifPresent(row -> {
+                access.describe(application, URLS_OF_ROW, row);
+                rows.add(row);
+            });
+        }
+        return answer;
+    }
+
+    /** The row of one application, with all its domains and endpoints. Empty if no load balancer knows it. */
+    public Optional<ObjectNode> application(String name, HistorySpan span) {
+        ObjectNode answer = fleet.read(FleetPart.OVERVIEW, new OverviewQuery(span, true, List.of(name)).text())
+                .deepCopy();
+        JsonNode entries = answer.remove(FleetPart.OVERVIEW.label());
+        return row(
+                        entries,
+                        name,
+                        byApplication(fleet.read(FleetPart.PROBLEMS, "").path(PROBLEMS)))
+                .map(row -> {
+                    AdminStatus status = fleet.recentStatus();
+                    var access = new ApplicationAccess(status.listeners(), spec.get(), shared.get(), Set.of(name));
+                    status.applications().stream()
+                            .filter(application -> application.name().equals(name))
+                            .forEach(application -> access.describe(application, URLS_OF_ONE, row));
+                    answer.setAll(row);
+                    return answer;
+                });
+    }
+
+    private static Optional<ObjectNode> row(JsonNode entries, String name, Map<String, List<JsonNode>> problems) {
+        for (JsonNode entry : entries) {
+            if (entry instanceof ObjectNode row && name.equals(row.path("name").textValue())) {
+                row.putArray(PROBLEMS).addAll(problems.getOrDefault(name, List.of()));
+                return Optional.of(row);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** The first problems of each application that has any. */
+    private static Map<String, List<JsonNode>> byApplication(JsonNode problems) {
+        String prefix = Subject.APPLICATION + " ";
+        Map<String, List<JsonNode>> found = new HashMap<>();
+        for (JsonNode problem : problems) {
+            String object = problem.path("object").asText();
+            if (object.startsWith(prefix)) {
+                List<JsonNode> own =
+                        found.computeIfAbsent(object.substring(prefix.length()), first -> new ArrayList<>());
+                if (own.size() < PROBLEMS_OF_ROW) {
+                    own.add(problem);
+                }
+            }
+        }
+        return found;
+    }
+
+    /** Errors come first among the problems. */
+    private static int rank(@Nullable List<JsonNode> problems) {
+        return problems == null ? 2 : problems.get(0).path("severity").asText().equals("error") ? 0 : 1;
+    }
+
+    private static boolean matches(ApplicationStatus application, String filter) {
+        Predicate<String> found = text -> text.toLowerCase(Locale.ROOT).contains(filter);
+        return found.test(application.name())
+                || application.routes().stream().anyMatch(found)
+                || application.endpoints().stream()
+                        .anyMatch(endpoint -> found.test(endpoint.label())
+                                || found.test(endpoint.machine())
+                                || (!EndpointLabels.isInternal(endpoint.address()) && found.test(endpoint.address())));
+    }
+}

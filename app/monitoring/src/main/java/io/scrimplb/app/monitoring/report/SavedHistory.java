@@ -1,0 +1,183 @@
+package io.scrimplb.app.monitoring.report;
+
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps usage, charts and events over a restart. A process that is replaced saves them before the new one reads them, but goes on serving. When it
+ * ends, it leaves what it has served since in a file of its own, which the new one adds and removes. Thread-safe.
+ */
+public final class SavedHistory {
+    /** What a kill loses at most, unless a file is large. */
+    static final Duration PAUSE = Duration.ofMinutes(3);
+
+    /** The first event after a calm time is saved with the next sample. */
+    private static final Duration EVENT_PAUSE = Duration.ofMinutes(1);
+
+    private static final String REMAINDERS = "history-remainders";
+    private static final String REMAINDER = ".usage";
+    private static final Logger log = LoggerFactory.getLogger(SavedHistory.class);
+
+    private final TrafficHistory history;
+    private final EventLog events;
+    private final boolean replacing;
+    private final HistoryFile usageFile;
+    private final HistoryFile chartFile;
+    private final HistoryFile eventFile;
+    private final StateDirectory remainders;
+    private long savedEvents;
+    private boolean open;
+    private boolean released;
+    private boolean sampled;
+
+    /** @param replacing whether another process has served the clients until now */
+    public SavedHistory(SavedStates files, TrafficHistory history, EventLog events, boolean replacing) {
+        this.history = history;
+        this.events = events;
+        this.replacing = replacing;
+        List<SavedState> parts = files.files(
+                List.of("history-usage", "history-charts", "history-events"),
+                "after a restart, the history and the events are forgotten");
+        long now = System.nanoTime();
+        this.usageFile = new HistoryFile(parts.get(0), history.ledger()::write, PAUSE, now + PAUSE.toNanos());
+        this.chartFile = new HistoryFile(parts.get(1), history::write, PAUSE, now + PAUSE.toNanos());
+        this.eventFile = new HistoryFile(parts.get(2), events::write, EVENT_PAUSE, now);
+        this.remainders = new StateDirectory(files.path(REMAINDERS));
+    }
+
+    synchronized void load() {
+        usageFile.load(history.ledger()::read);
+        chartFile.load(history::read);
+        eventFile.load(events::read);
+        if (replacing) {
+            history.ledger().takesOver();
+        }
+        open = true;
+    }
+
+    /** Call it after each sample. */
+    synchronized void saveIfDue(long nowNanos) {
+        if (!open) {
+            return;
+        }
+        sampled = true;
+        if (takeRemainders() || usageFile.isDue(nowNanos)) {
+            usageFile.save(nowNanos);
+        }
+        if (chartFile.isDue(nowNanos)) {
+            chartFile.save(nowNanos);
+        }
+        if (eventFile.isDue(nowNanos)) {
+            saveEvents(nowNanos);
+        }
+    }
+
+    private void saveEvents(long nowNanos) {
+        long added = events.added();
+        if (added != savedEvents) {
+            savedEvents = added;
+            eventFile.save(nowNanos);
+        }
+    }
+
+    /** Saves everything for the process that replaces this one. No sample may follow. */
+    synchronized void release() {
+        if (open) {
+            saveAll();
+            released = true;
+        }
+    }
+
+    private void saveAll() {
+        open = false;
+        long now = System.nanoTime();
+        Map<String, Usage> served = history.takeServed();
+        // A process that has failed to start has nothing to add.
+        if (sampled || !served.isEmpty() || events.added() > 0) {
+            history.add(served);
+            usageFile.save(now);
+            chartFile.save(now);
+        }
+        saveEvents(now);
+    }
+
+    /** Call it when the last client has left. */
+    synchronized void close() {
+        if (open) {
+            saveAll();
+        } else if (released) {
+            released = false;
+            leaveRemainder(history.takeServed());
+        }
+    }
+
+    private void leaveRemainder(Map<String, Usage> served) {
+        if (served.isEmpty()) {
+            return;
+        }
+        String text = HistoryFile.encode(out -> {
+            for (Map.Entry<String, Usage> one : served.entrySet()) {
+                if (out.beginEntry()) {
+                    out.writeUTF(one.getKey());
+                    for (long number : one.getValue().toArray()) {
+                        out.writeLong(number);
+                    }
+                }
+            }
+        });
+        // A disk that hangs must not keep the process from ending.
+        Worker writer = Worker.named("history-remainder");
+        writer.execute(() -> {
+            try {
+                remainders.write(Long.toHexString(ThreadLocalRandom.current().nextLong()) + REMAINDER, text);
+            } catch (IOException e) {
+                log.warn(
+                        "the history lacks the last requests of this process, because {} cannot be written: {}",
+                        remainders.path(),
+                        IoErrorText.text(e));
+            }
+        });
+        writer.close(Duration.ofSeconds(10));
+    }
+
+    /** Returns whether there was one. Each is removed before it counts, so none counts twice. */
+    private boolean takeRemainders() {
+        String[] names = remainders.path().toFile().list((directory, name) -> name.endsWith(REMAINDER));
+        boolean taken = false;
+        for (String name : names == null ? new String[0] : names) {
+            try {
+                String text = remainders.read(name).orElse("");
+                remainders.delete(name);
+                HistoryFile.decode(text, this::addRemainder);
+                taken = true;
+            } catch (IOException | IllegalArgumentException e) {
+                log.debug("{} in {} is ignored: {}", name, remainders.path(), e.toString());
+            }
+        }
+        return taken;
+    }
+
+    private void addRemainder(HistoryFile.Input in) throws IOException {
+        Map<String, Usage> served = new HashMap<>();
+        long[] numbers = new long[Usage.FIELDS];
+        while (in.hasEntry()) {
+            String name = in.readUTF();
+            for (int i = 0; i < numbers.length; i++) {
+                numbers[i] = in.readLong();
+            }
+            served.put(name, Usage.of(numbers, 0));
+        }
+        history.add(served);
+    }
+}

@@ -1,0 +1,280 @@
+package io.scrimplb.app.monitoring.report;
+
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.ClusterEvent;
+
+import io.scrimplb.app.core.certificates.CertificateStatus;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.registry.MemberStatus.Condition;
+import io.scrimplb.app.routing.rollout.RolloutPlan;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.telemetry.EndpointFact;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Finds out what has changed between two snapshots of the status, and returns it as events. Stateless. */
+final class StatusChanges {
+    /** These concern a whole member or version, which has an event of its own, or come and go too often. */
+    private static final Set<EndpointFact> REPORTED_ELSEWHERE = Set.of(
+            EndpointFact.SUSPECTED,
+            EndpointFact.LEAVING,
+            EndpointFact.UNCHECKED,
+            EndpointFact.WAITING,
+            EndpointFact.HELD,
+            EndpointFact.SLEEPING);
+
+    private final AdminStatus before;
+    private final AdminStatus after;
+    private final List<ClusterEvent> events = new ArrayList<>();
+
+    private StatusChanges(AdminStatus before, AdminStatus after) {
+        this.before = before;
+        this.after = after;
+    }
+
+    static List<ClusterEvent> between(AdminStatus before, AdminStatus after) {
+        StatusChanges changes = new StatusChanges(before, after);
+        changes.members();
+        changes.applications();
+        changes.certificates();
+        changes.problems();
+        changes.markTenants();
+        return changes.events;
+    }
+
+    /** A backend that has not said yet who it is may be a tenant, too. */
+    private void markTenants() {
+        if (events.isEmpty()) {
+            return;
+        }
+        Set<String> handles = new HashSet<>();
+        for (MemberStatus member : Stream.concat(before.members().stream(), after.members().stream())
+                .toList()) {
+            Claims claims = member.claims();
+            if (member.role() == Role.BACKEND && (claims == null || !claims.isOperator())) {
+                handles.add(member.handle());
+            }
+        }
+        events.replaceAll(event ->
+                handles.contains(event.object().substring(event.object().lastIndexOf(' ') + 1))
+                        ? event.causedByTenant()
+                        : event);
+    }
+
+    private static <K, T> Map<K, T> by(List<T> all, Function<T, K> key) {
+        Map<K, T> map = new HashMap<>();
+        all.forEach(one -> map.put(key.apply(one), one));
+        return map;
+    }
+
+    private void members() {
+        Map<String, MemberStatus> known = by(before.members(), MemberStatus::id);
+        for (MemberStatus member : after.members()) {
+            MemberStatus was = known.remove(member.id());
+            boolean present = member.condition() != Condition.AWAY;
+            if (was == null || (was.condition() == Condition.AWAY && present)) {
+                if (present) {
+                    events.add(ClusterEvent.info("member-joined", object(member), "joined the cluster"));
+                }
+            } else if (was.condition() != member.condition()) {
+                if (member.condition() == Condition.SUSPECTED) {
+                    events.add(ClusterEvent.warning("member-suspected", object(member), "does not answer"));
+                } else if (was.condition() == Condition.SUSPECTED && present) {
+                    events.add(ClusterEvent.info("member-recovered", object(member), "answers again"));
+                } else if (!present) {
+                    events.add(ClusterEvent.warning(
+                            "member-left",
+                            object(member),
+                            "left the cluster; its applications are still used, because nobody else offers them"));
+                }
+            }
+        }
+        known.values().stream()
+                .filter(gone -> gone.condition() != Condition.AWAY)
+                .forEach(gone -> events.add(ClusterEvent.info("member-left", object(gone), "left the cluster")));
+    }
+
+    private static String object(MemberStatus member) {
+        return (member.role() == Role.LOAD_BALANCER ? "load balancer " : "backend ") + member.handle();
+    }
+
+    private void applications() {
+        Map<String, ApplicationStatus> known = by(before.applications(), ApplicationStatus::name);
+        for (ApplicationStatus application : after.applications()) {
+            ApplicationStatus was = known.remove(application.name());
+            String object = Subject.application(application.name()).toString();
+            if (was == null) {
+                events.add(ClusterEvent.info(
+                        "application-appeared",
+                        object,
+                        "is offered by "
+                                + application.endpoints().stream()
+                                        .map(EndpointStatus::member)
+                                        .distinct()
+                                        .collect(Collectors.joining(", "))));
+                continue;
+            }
+            if (!was.endpoints().equals(application.endpoints())) {
+                endpoints(object, was, application);
+            }
+            versions(object, was, application);
+            if (fit(was) && !fit(application)) {
+                events.add(ClusterEvent.error(
+                        "application-lost",
+                        object,
+                        application.endpoints().isEmpty()
+                                ? "has lost its last endpoint"
+                                : "has no endpoint left that is fit for requests"));
+            } else if (!fit(was) && fit(application)) {
+                events.add(ClusterEvent.info("application-recovered", object, "has an endpoint again"));
+            }
+        }
+        known.keySet()
+                .forEach(name -> events.add(ClusterEvent.info(
+                        "application-gone", Subject.application(name).toString(), "is not offered any more")));
+    }
+
+    private void versions(String object, ApplicationStatus was, ApplicationStatus application) {
+        for (RolloutPlan.Entry version :
+                application.rollout().plan().changesSince(was.rollout().plan())) {
+            String kind = "version-" + version.role().label();
+            String message = "version " + version.sentence();
+            events.add(
+                    version.role() == RolloutPlan.Role.ROLLED_BACK || version.role() == RolloutPlan.Role.STANDING_IN
+                            ? ClusterEvent.warning(kind, object, message)
+                            : ClusterEvent.info(kind, object, message));
+        }
+    }
+
+    private static boolean fit(ApplicationStatus application) {
+        return application.endpoints().stream()
+                .anyMatch(endpoint -> endpoint.serves()
+                        || Set.of(EndpointFact.UNCHECKED)
+                                .containsAll(endpoint.facts().keySet()));
+    }
+
+    private void endpoints(String object, ApplicationStatus was, ApplicationStatus application) {
+        Map<String, EndpointStatus> known =
+                by(was.endpoints(), endpoint -> endpoint.member() + ' ' + endpoint.address());
+        Set<String> versions = was.endpoints().stream()
+                .map(endpoint -> Objects.requireNonNullElse(endpoint.version(), ""))
+                .collect(Collectors.toCollection(HashSet::new));
+        for (EndpointStatus endpoint : application.endpoints()) {
+            if (endpoint.version() != null && versions.add(endpoint.version())) {
+                events.add(ClusterEvent.info(
+                        "version-started",
+                        object,
+                        "version " + endpoint.version() + " started on " + endpoint.member()));
+            }
+            EndpointStatus old = known.get(endpoint.member() + ' ' + endpoint.address());
+            Set<EndpointFact> facts = new HashSet<>(endpoint.facts().keySet());
+            Set<EndpointFact> gone =
+                    new HashSet<>(old == null ? Set.of() : old.facts().keySet());
+            facts.removeAll(REPORTED_ELSEWHERE);
+            gone.removeAll(REPORTED_ELSEWHERE);
+            if (facts.isEmpty() && !gone.isEmpty()) {
+                events.add(ClusterEvent.info("endpoint-fit", object, name(endpoint) + " is fit for requests again"));
+            }
+            facts.removeAll(gone);
+            for (EndpointFact fact : facts) {
+                boolean wanted = fact != EndpointFact.EJECTED && fact != EndpointFact.UNHEALTHY;
+                String message = name(endpoint) + " is " + fact.label();
+                String kind = "endpoint-" + fact.label();
+                events.add(
+                        wanted
+                                ? ClusterEvent.info(kind, object, message)
+                                : ClusterEvent.warning(
+                                        kind,
+                                        object,
+                                        message + reason(Subject.application(application.name()), endpoint)));
+            }
+        }
+    }
+
+    private static String name(EndpointStatus endpoint) {
+        return endpoint.machine().isEmpty() ? endpoint.label() + " on " + endpoint.member() : endpoint.label();
+    }
+
+    private String reason(Subject subject, EndpointStatus endpoint) {
+        String label = endpoint.label() + " ";
+        return after.problems().stream()
+                .filter(problem -> problem.subject().equals(subject))
+                .flatMap(problem -> Stream.of(problem.message().split("\\. ", -1)))
+                .filter(cause -> cause.startsWith(label))
+                .findFirst()
+                .map(cause -> ": it " + cause.substring(label.length()))
+                .orElse("");
+    }
+
+    private void certificates() {
+        Map<String, CertificateStatus> known = by(before.certificates(), CertificateStatus::name);
+        for (CertificateStatus certificate : after.certificates()) {
+            CertificateStatus was = known.get(certificate.name());
+            String object = "certificate " + certificate.name();
+            if (was != null
+                    && certificate.notAfter() != null
+                    && !certificate.notAfter().equals(was.notAfter())) {
+                events.add(ClusterEvent.info(
+                        "certificate-renewed", object, "is new and valid until " + certificate.notAfter()));
+            }
+            boolean failed = was != null && was.fault().isPresent();
+            if (certificate.fault().isPresent() && !failed) {
+                events.add(ClusterEvent.warning(
+                        "certificate-failing", object, certificate.fault().get()));
+            }
+        }
+    }
+
+    private void problems() {
+        Set<String> known = texts(before);
+        Set<String> now = texts(after);
+        for (Problem problem : after.problems()) {
+            if (!hasOwnEvent(problem) && !known.contains(text(problem))) {
+                events.add(new ClusterEvent(
+                        problem.severity() == Problem.Severity.ERROR
+                                ? ClusterEvent.Severity.ERROR
+                                : ClusterEvent.Severity.WARNING,
+                        "problem-began",
+                        problem.object(),
+                        problem.message()));
+            }
+        }
+        for (Problem problem : before.problems()) {
+            if (!hasOwnEvent(problem) && !now.contains(text(problem))) {
+                events.add(ClusterEvent.info("problem-ended", problem.object(), "no longer: " + problem.message()));
+            }
+        }
+    }
+
+    private static Set<String> texts(AdminStatus status) {
+        return status.problems().stream().map(StatusChanges::text).collect(Collectors.toSet());
+    }
+
+    private static String text(Problem problem) {
+        return problem.identity();
+    }
+
+    /** An application that is refused has no endpoint whose event could tell why. */
+    private static boolean hasOwnEvent(Problem problem) {
+        return switch (problem.state()) {
+            case Problem.DOWN -> problem.summary().endsWith(Problem.DOWN);
+            case Problem.DEGRADED, Problem.FAILING, Problem.VERSION, Problem.FULL -> true;
+            default ->
+                problem.subject().kind().equals("certificate")
+                        && !problem.condition().isEmpty();
+        };
+    }
+}

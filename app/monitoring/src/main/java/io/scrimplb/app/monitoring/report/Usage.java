@@ -1,0 +1,84 @@
+package io.scrimplb.app.monitoring.report;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.proxy.telemetry.ApplicationCounters;
+
+/**
+ * What an application has served in some time, and for how long it was available. Exact counts.
+ *
+ * @param upSeconds time in which it had an endpoint for requests
+ * @param downSeconds time in which it had none, or in which the only load balancer did not run
+ */
+record Usage(long requests, long errors, long bytesIn, long bytesOut, long upSeconds, long downSeconds) {
+    static final Usage NONE = new Usage(0, 0, 0, 0, 0, 0);
+    static final int FIELDS = 6;
+
+    /** Shows one second of a week. */
+    private static final long AVAILABILITY_PRECISION = 1_000_000;
+
+    static Usage of(ApplicationCounters counters) {
+        return new Usage(counters.requests(), counters.failedRequests(), counters.bytesIn(), counters.bytesOut(), 0, 0);
+    }
+
+    static Usage time(long upSeconds, long downSeconds) {
+        return new Usage(0, 0, 0, 0, upSeconds, downSeconds);
+    }
+
+    /** Reads {@link #FIELDS} numbers in the order of {@link #toArray}. */
+    static Usage of(long[] numbers, int at) {
+        return new Usage(
+                numbers[at], numbers[at + 1], numbers[at + 2], numbers[at + 3], numbers[at + 4], numbers[at + 5]);
+    }
+
+    long[] toArray() {
+        return new long[] {requests, errors, bytesIn, bytesOut, upSeconds, downSeconds};
+    }
+
+    Usage plus(Usage other) {
+        return new Usage(
+                requests + other.requests,
+                errors + other.errors,
+                bytesIn + other.bytesIn,
+                bytesOut + other.bytesOut,
+                upSeconds + other.upSeconds,
+                downSeconds + other.downSeconds);
+    }
+
+    /** The traffic since an earlier reading of the same counters. */
+    Usage since(Usage before) {
+        return new Usage(
+                requests - before.requests,
+                errors - before.errors,
+                bytesIn - before.bytesIn,
+                bytesOut - before.bytesOut,
+                0,
+                0);
+    }
+
+    /** Adds what another load balancer has seen in the same time. The application was available for as long as the better one saw it so. */
+    Usage beside(Usage other) {
+        long up = Math.max(upSeconds, other.upSeconds);
+        long known = Math.max(upSeconds + downSeconds, other.upSeconds + other.downSeconds);
+        return new Usage(
+                requests + other.requests,
+                errors + other.errors,
+                bytesIn + other.bytesIn,
+                bytesOut + other.bytesOut,
+                up,
+                known - up);
+    }
+
+    /** Writes the figures for a client. The availability is rounded down, so that 1 means always. */
+    ObjectNode writeTo(ObjectNode entry) {
+        entry.put("requests", requests)
+                .put("errors", errors)
+                .put("bytes-in", bytesIn)
+                .put("bytes-out", bytesOut);
+        long known = upSeconds + downSeconds;
+        if (known > 0) {
+            long parts = upSeconds * AVAILABILITY_PRECISION / known;
+            entry.put("availability", (double) parts / AVAILABILITY_PRECISION);
+        }
+        return entry;
+    }
+}

@@ -1,0 +1,190 @@
+package io.scrimplb.app.monitoring.report;
+
+import io.scrimplb.app.routing.traffic.TrafficStats;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parts {@link FleetPart#OVERVIEW} and {@link FleetPart#USAGE}: what this load balancer answers, and how the answers of all are merged. Counts are
+ * added step by step. Thread-safe.
+ */
+final class UsageReports {
+    /** Endpoints of an application in a list of applications. */
+    static final int MAX_ENDPOINTS = 10;
+
+    /** Only between load balancers: for each step the numbers of its {@link Usage}, or null. */
+    private static final String STEPS = "steps";
+
+    private static final String ENDPOINTS = "endpoints";
+    private static final String ENDPOINT_COUNT = "endpoint-count";
+    private static final String LAST_REQUEST = "last-request";
+    private static final String CHANGED = "changed";
+
+    private final LocalReport local;
+    private final TrafficHistory history;
+    private final EventLog events;
+
+    UsageReports(LocalReport local, TrafficHistory history, EventLog events) {
+        this.local = local;
+        this.history = history;
+        this.events = events;
+    }
+
+    /** One entry for all traffic, and then one for each application. */
+    ArrayNode overview(OverviewQuery query) {
+        Set<String> names = Set.copyOf(query.names());
+        ArrayNode entries = query.whole()
+                ? local.applications(local.status(), names::contains, Integer.MAX_VALUE)
+                : local.applications(local.recentStatus(), names::contains, LocalReport.MAX_DOMAINS);
+        for (JsonNode node : entries) {
+            ObjectNode entry = (ObjectNode) node;
+            String name = entry.path("name").asText();
+            writeSteps(name, query.span(), entry);
+            long last = history.ledger().lastRequestMillis(name);
+            if (last > 0) {
+                entry.put(
+                        LAST_REQUEST,
+                        Instant.ofEpochMilli(last)
+                                .truncatedTo(ChronoUnit.SECONDS)
+                                .toString());
+            }
+            limitEndpoints(entry, entry.path(ENDPOINTS).size(), query);
+        }
+        ObjectNode all = entries.insertObject(0);
+        writeSteps(UsageLedger.TOTAL, query.span(), all);
+        history.recent().writeTo(all);
+        events.changed().ifPresent(time -> all.put(CHANGED, time.toString()));
+        return entries;
+    }
+
+    /** Keeps those that are not fit before the others. */
+    private static void limitEndpoints(ObjectNode entry, int count, OverviewQuery query) {
+        List<JsonNode> endpoints = new ArrayList<>();
+        entry.path(ENDPOINTS).forEach(endpoints::add);
+        entry.put(ENDPOINT_COUNT, Math.max(count, endpoints.size()));
+        if (!query.whole() && endpoints.size() > MAX_ENDPOINTS) {
+            endpoints.sort(Comparator.comparing(
+                    endpoint -> endpoint.path("state").asText().equals(EndpointSummary.FIT)));
+            entry.putArray(ENDPOINTS).addAll(endpoints.subList(0, MAX_ENDPOINTS));
+        }
+    }
+
+    /** @param application empty for all traffic */
+    ArrayNode days(String application) {
+        ArrayNode entries = JsonNodeFactory.instance.arrayNode();
+        writeSteps(application, HistorySpan.MONTH, entries.addObject());
+        return entries;
+    }
+
+    private void writeSteps(String name, HistorySpan span, ObjectNode entry) {
+        ArrayNode steps = entry.putArray(STEPS);
+        for (Usage usage : history.ledger().read(name, span, history.clock().millis())) {
+            if (usage == null) {
+                steps.addNull();
+            } else {
+                Arrays.stream(usage.toArray()).forEach(steps.addArray()::add);
+            }
+        }
+    }
+
+    /** The steps of several load balancers together. Null for those that none of them knows. */
+    private static @Nullable Usage[] mergeSteps(List<JsonNode> entries, HistorySpan span) {
+        @Nullable Usage[] merged = new Usage[span.usageSteps()];
+        long[] numbers = new long[Usage.FIELDS];
+        for (JsonNode entry : entries) {
+            for (int i = 0; i < merged.length; i++) {
+                JsonNode step = entry.path(STEPS).path(i);
+                if (step.isArray()) {
+                    Arrays.setAll(numbers, field -> step.path(field).asLong());
+                    merged[i] = Usage.of(numbers, 0).beside(Objects.requireNonNullElse(merged[i], Usage.NONE));
+                }
+            }
+        }
+        return merged;
+    }
+
+    private static Usage sum(@Nullable Usage[] steps) {
+        Usage sum = Usage.NONE;
+        for (Usage step : steps) {
+            sum = step == null ? sum : sum.plus(step);
+        }
+        return sum;
+    }
+
+    private static Optional<String> latest(List<JsonNode> entries, String field) {
+        return entries.stream()
+                .filter(entry -> entry.has(field))
+                .map(entry -> Instant.parse(entry.path(field).asText()))
+                .max(Comparator.naturalOrder())
+                .map(Instant::toString);
+    }
+
+    /** @param list gets an entry with {@code totals} and {@code changed}, and then the applications by name */
+    static void mergeOverview(OverviewQuery query, Map<String, ArrayNode> byName, ArrayNode list) {
+        List<JsonNode> summaries = new ArrayList<>();
+        Map<String, List<JsonNode>> reports = new HashMap<>();
+        ApplicationMerge applications = new ApplicationMerge();
+        byName.forEach((loadBalancer, entries) -> {
+            summaries.add(entries.remove(0));
+            entries.forEach(entry -> reports.computeIfAbsent(entry.path("name").asText(), first -> new ArrayList<>())
+                    .add(entry));
+            applications.add(loadBalancer, entries);
+        });
+        applications.writeTo(list);
+        for (JsonNode node : list) {
+            ObjectNode row = (ObjectNode) node;
+            List<JsonNode> reported = reports.getOrDefault(row.path("name").asText(), List.of());
+            @Nullable Usage[] steps = mergeSteps(reported, query.span());
+            row.remove(STEPS);
+            sum(steps).writeTo(row.putObject("total"));
+            ArrayNode trend = row.putArray("trend");
+            for (Usage step : steps) {
+                if (step == null) {
+                    trend.addNull();
+                } else {
+                    trend.add(step.requests());
+                }
+            }
+            latest(reported, LAST_REQUEST).ifPresent(time -> row.put(LAST_REQUEST, time));
+            limitEndpoints(row, row.path(ENDPOINT_COUNT).asInt(), query);
+        }
+        ObjectNode all = list.insertObject(0);
+        summaries.stream()
+                .map(TrafficStats::read)
+                .reduce(new TrafficStats(), TrafficStats::add)
+                .writeForClient(sum(mergeSteps(summaries, query.span())).writeTo(all.putObject("totals")));
+        latest(summaries, CHANGED).ifPresent(time -> all.put(CHANGED, time));
+    }
+
+    /** @param list gets the days, the oldest first */
+    void mergeDays(Map<String, ArrayNode> byName, ArrayNode list) {
+        @Nullable
+        Usage[] days = mergeSteps(
+                byName.values().stream().map(entries -> entries.path(0)).toList(), HistorySpan.MONTH);
+        long first = HistorySpan.MONTH.usageStepAt(history.clock().millis()) - days.length + 1;
+        for (int i = 0; i < days.length; i++) {
+            ObjectNode entry =
+                    list.addObject().put("date", LocalDate.ofEpochDay(first + i).toString());
+            Usage day = days[i];
+            if (day != null) {
+                day.writeTo(entry);
+            }
+        }
+    }
+}

@@ -1,0 +1,409 @@
+package io.scrimplb.app.monitoring.alert;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.scrimplb.app.monitoring.alert.AlertConfig.Format;
+import io.scrimplb.app.monitoring.alert.AlertConfig.Webhook;
+import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.core.config.SharedConfigReader;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.SimulatedNetwork;
+import io.scrimplb.app.monitoring.AlertFeature;
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.core.process.ManualWorker;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.rollout.RolloutStatus;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Role;
+import io.scrimplb.testing.TestClock;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Load balancers in one process, whose messages arrive at once, with a real webhook. */
+class AlertsTest {
+    private static final JsonMapper JSON = new JsonMapper();
+
+    private record Request(String path, String title, String authorization, String body) {}
+
+    private final BlockingQueue<Request> requests = new LinkedBlockingQueue<>();
+    private final List<FeatureContext> balancers = new ArrayList<>();
+    private final SimulatedNetwork network = new SimulatedNetwork();
+    private final List<ManualWorker> workers = new ArrayList<>();
+    private final TestClock clock = new TestClock();
+    private final List<Problem> problems = new ArrayList<>();
+    private final List<ApplicationStatus> ofTenants = new ArrayList<>();
+    private final List<String> untroubled = new ArrayList<>();
+    private final List<MemberStatus> members = new ArrayList<>();
+    private final List<Runnable> stops = new ArrayList<>();
+
+    @TempDir
+    Path state;
+
+    private HttpServer webhook;
+    private volatile int status = 200;
+    private volatile List<EndpointStatus> endpoints = List.of();
+    private volatile AlertConfig config = new AlertConfig(Duration.ofSeconds(2), List.of());
+    private volatile SharedConfig overrides = SharedConfig.EMPTY;
+
+    @BeforeEach
+    void startWebhook() throws IOException {
+        webhook = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        webhook.createContext("/", this::answer);
+        webhook.start();
+    }
+
+    private void answer(HttpExchange exchange) throws IOException {
+        requests.add(new Request(
+                exchange.getRequestURI().getPath(),
+                exchange.getRequestHeaders().getFirst("Title"),
+                exchange.getRequestHeaders().getFirst("Authorization"),
+                new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8)));
+        exchange.sendResponseHeaders(status, -1);
+        exchange.close();
+    }
+
+    @AfterEach
+    void close() {
+
+        stops.forEach(Runnable::run);
+        webhook.stop(0);
+    }
+
+    private void start(int count, Webhook... webhooks) {
+        config = new AlertConfig(Duration.ofSeconds(2), List.of(webhooks));
+        for (int i = 0; i < count; i++) {
+            start("lb-" + i);
+        }
+    }
+
+    private void start(String name) {
+        Peers peers = new Peers();
+        SavedStates files = new SavedStates(new StateDirectory(state.resolve(name)), this::worker);
+        AlertFeature alerts = new AlertFeature(
+                () -> Optional.of(status(name)), () -> config, () -> overrides, peers, files, this::worker, clock);
+        FeatureContext context = new FeatureContext();
+        balancers.add(context);
+        alerts.open(context);
+        network.join(name, peers);
+        alerts.start();
+        stops.add(() -> {
+            alerts.close();
+            files.close();
+        });
+    }
+
+    private Worker worker(String name) {
+        ManualWorker worker = new ManualWorker();
+        workers.add(worker);
+        return worker;
+    }
+
+    /** Only the webhook takes real time. */
+    private void advanceUntil(BooleanSupplier done) {
+        await().pollInSameThread().pollInterval(Duration.ofMillis(2)).until(() -> {
+            clock.advance(Duration.ofMillis(100));
+            workers.forEach(worker -> worker.advance(Duration.ofMillis(100)));
+            return done.getAsBoolean();
+        });
+    }
+
+    private void advance(Duration time) {
+        Instant end = clock.instant().plus(time);
+        advanceUntil(() -> clock.instant().isAfter(end));
+    }
+
+    private AdminStatus status(String balancer) {
+        List<Problem> own = new ArrayList<>(untroubled.contains(balancer) ? List.of() : problems);
+        if (endpoints.isEmpty() && !overrides.closed(clock.instant()).contains("blog")) {
+            own.add(new Problem(Subject.application("blog"), "start it").called(Problem.DOWN, "blog is down"));
+        }
+        own.replaceAll(problem -> problem.on(balancer));
+        ApplicationStatus blog = new ApplicationStatus("blog", "http", List.of(), endpoints, null);
+        List<ApplicationStatus> all = new ArrayList<>(ofTenants);
+        all.add(blog);
+        return new AdminStatus("1", "lb", Duration.ZERO, true, 1, members, all, List.of(), List.of(), own);
+    }
+
+    private Webhook webhook(Format format, String token) {
+        URI url = URI.create("http://127.0.0.1:" + webhook.getAddress().getPort() + "/" + format);
+        return new Webhook(url, format, Optional.ofNullable(token));
+    }
+
+    private void recover() {
+        endpoints = List.of(new EndpointStatus("web-1", "10.0.0.7:8081", 100, null, false));
+    }
+
+    private Request next() {
+        advanceUntil(() -> !requests.isEmpty());
+        return requests.remove();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRestartNeitherRepeatsAnAlertNorLosesItsEnd(boolean foundAgain) throws Exception {
+        start(1, webhook(Format.JSON, null));
+        JsonNode began = JSON.readTree(next().body());
+        advanceUntil(() -> Files.exists(state.resolve("lb-0/cluster/alerts.jsonl")));
+        stops.remove(0).run();
+        network.leave("lb-0");
+
+        recover();
+        start("lb-0");
+        advance(Duration.ofSeconds(10));
+        if (foundAgain) {
+            endpoints = List.of();
+            advance(Duration.ofSeconds(40));
+        }
+        assertThat(requests).isEmpty();
+        recover();
+
+        JsonNode ended = JSON.readTree(next().body());
+        assertThat(ended.path("state").asText()).isEqualTo("ended");
+        assertThat(ended.path("id")).isEqualTo(began.path("id"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"virtual IP", "dns", "shared configuration", "orchestrator", "a future feature"})
+    void aLastingProblemIsSentOnceWithItsEndHoweverItsTextChanges(String kind) throws Exception {
+        recover();
+        problems.add(new Problem(kind, "fails"));
+        start(1, webhook(Format.JSON, null));
+        JsonNode began = JSON.readTree(next().body());
+        problems.set(0, new Problem(kind, "fails in another way"));
+        advance(Duration.ofSeconds(5));
+        assertThat(requests).isEmpty();
+        problems.clear();
+        JsonNode ended = JSON.readTree(next().body());
+
+        assertThat(began.path("text").asText())
+                .isEqualTo(new Problem(kind, "fails").on("lb-0").sentence())
+                .contains("lb-0");
+        assertThat(ended.path("state").asText()).isEqualTo("ended");
+        assertThat(ended.path("id")).isEqualTo(began.path("id"));
+    }
+
+    @Test
+    void aProblemOfOneLoadBalancerDoesNotHideThatOfAnother() {
+        recover();
+        problems.add(new Problem("state-dir", "the disk is full"));
+        untroubled.add("lb-1");
+        start(2, webhook(Format.NTFY, null));
+        assertThat(next().title()).isEqualTo("lb-0 cannot save its state");
+        untroubled.clear();
+        assertThat(next().title()).isEqualTo("lb-1 cannot save its state");
+        untroubled.add("lb-0");
+        assertThat(next().title()).isEqualTo("Solved: lb-0 cannot save its state");
+    }
+
+    @Test
+    void theProblemOfALoadBalancerIsNotSolvedByItsAbsence() {
+        recover();
+        problems.add(new Problem("configuration file", "has a typo"));
+        untroubled.add("lb-1");
+        start(2, webhook(Format.NTFY, null));
+        assertThat(next().title()).isEqualTo("The configuration file on lb-0 is not in force");
+        advanceUntil(() -> Files.exists(state.resolve("lb-1/cluster/alerts.jsonl")));
+        stops.remove(0).run();
+        network.leave("lb-0");
+        advance(Duration.ofSeconds(5));
+        clock.advance(Incident.AWAY_LIMIT);
+
+        assertThat(next().body())
+                .startsWith("No longer watched: The configuration file on lb-0")
+                .contains("the load balancer lb-0");
+    }
+
+    @Test
+    void theProblemOfABackendIsSolvedOnlyWhenItIsBackWithoutIt() {
+        recover();
+        members.add(backend("web1-a"));
+        problems.add(new Problem(new Subject("backend", "web1"), "has a typo").reportedBy("web1-a"));
+        start(1, webhook(Format.NTFY, null));
+        assertThat(next().title()).isEqualTo("web1 needs attention");
+        members.clear();
+        problems.clear();
+        advance(Duration.ofSeconds(20));
+        members.add(backend("web1-b"));
+        Instant back = clock.instant();
+
+        assertThat(next().title()).isEqualTo("Solved: web1 needs attention");
+        assertThat(clock.instant()).isAfter(back.plus(Incident.RETURN_GRACE).minusSeconds(1));
+    }
+
+    private static MemberStatus backend(String handle) {
+        return new MemberStatus(
+                handle,
+                handle,
+                "web1",
+                Role.BACKEND,
+                "10.0.0.7:9999",
+                MemberStatus.Condition.CONFIRMED,
+                false,
+                Claims.UNLIMITED);
+    }
+
+    @Test
+    void aProblemOfAnApplicationIsSentByOneOfThreeLoadBalancers() {
+        recover();
+        problems.add(new Problem(Subject.application("blog"), "is slow", Instant.EPOCH));
+        start(3, webhook(Format.NTFY, null));
+        assertThat(next().title()).isEqualTo("blog needs attention");
+        advance(Duration.ofSeconds(5));
+        assertThat(requests).isEmpty();
+    }
+
+    @Test
+    void thereIsNoWorkerUntilAReloadAddsAWebhook() {
+        start(1);
+        assertThat(workers).isEmpty();
+        config = new AlertConfig(Duration.ofSeconds(2), List.of(webhook(Format.NTFY, null)));
+        balancers.get(0).reloaded();
+        assertThat(next().title()).isEqualTo("blog is down");
+    }
+
+    @Test
+    void messagesKeepTheirTextAndUnknownKindsAreSkipped() throws IOException {
+        String line = """
+    {"kind":"APPLICATION_LOST","subject":"blog","object":"application blog","severity":"ERROR","summary":"blog is down","state":"TOLD","seen":true,\
+    "since":"2026-05-01T12:00:00Z","over":"1970-01-01T00:00:00Z"}
+    """;
+        var read = SharedIncident.CODEC.decoder().decode(line.replace("APPLICATION_LOST", "NEWER") + line);
+        assertThat(SharedIncident.CODEC.encoder().apply(read)).isEqualTo(line);
+    }
+
+    @Test
+    void oneOfThreeLoadBalancersTellsTheBeginAndTheEnd() throws Exception {
+        start(3, webhook(Format.JSON, "secret"));
+        Request first = next();
+        assertThat(first.authorization()).isEqualTo("Bearer secret");
+        JsonNode began = JSON.readTree(first.body());
+        recover();
+        JsonNode ended = JSON.readTree(next().body());
+
+        assertThat(began.path("state").asText()).isEqualTo("began");
+        assertThat(began.path("kind").asText()).isEqualTo("application-lost");
+        assertThat(began.path("text").asText()).isEqualTo("blog is down: start it");
+        assertThat(ended.path("state").asText()).isEqualTo("ended");
+        assertThat(ended.path("id")).isEqualTo(began.path("id"));
+        assertThat(ended.path("began")).isEqualTo(began.path("began"));
+        assertThat(requests).isEmpty();
+    }
+
+    @Test
+    void aMessageIsSentAgainUntilTheWebhookAcceptsIt() throws Exception {
+        status = 503;
+        start(1, webhook(Format.JSON, null));
+        String refused = next().body();
+        assertThat(next().body()).isEqualTo(refused);
+        status = 200;
+        recover();
+        Request request = next();
+        while (request.body().equals(refused)) {
+            request = next();
+        }
+        assertThat(JSON.readTree(request.body()).path("state").asText()).isEqualTo("ended");
+    }
+
+    @Test
+    void maintenanceEndsAnIncidentUntilItIsOver() throws Exception {
+        start(2, webhook(Format.NTFY, null));
+        assertThat(next().title()).isEqualTo("blog is down");
+        overrides = SharedConfigReader.read(Map.of("applications", Map.of("blog", "{\"maintenance\": {}}")))
+                .config();
+        assertThat(next().title()).isEqualTo("application blog is in maintenance");
+        overrides = SharedConfig.EMPTY;
+        assertThat(next().body()).isEqualTo("blog is down: start it");
+        recover();
+        assertThat(next().title()).isEqualTo("Solved: blog is down");
+    }
+
+    @Test
+    void aWebhookThatIsCorrectedHearsWhatIsStillWrongOnce() throws Exception {
+        status = 401;
+        start(2, webhook(Format.JSON, "wrong"));
+        assertThat(next().authorization()).isEqualTo("Bearer wrong");
+        advanceUntil(() ->
+                balancers.stream().anyMatch(balancer -> !balancer.problems().isEmpty()));
+        status = 200;
+        config = new AlertConfig(Duration.ofSeconds(2), List.of(webhook(Format.JSON, "right")));
+        Request request = next();
+        assertThat(request.authorization()).isEqualTo("Bearer right");
+        assertThat(JSON.readTree(request.body()).path("state").asText()).isEqualTo("began");
+        recover();
+        assertThat(JSON.readTree(next().body()).path("state").asText()).isEqualTo("ended");
+        assertThat(requests).isEmpty();
+    }
+
+    @Test
+    void aWebhookThatIsAwayDoesNotHoldUpAnother() throws Exception {
+        Webhook away = new Webhook(URI.create("http://127.0.0.1:1/"), Format.JSON, Optional.empty());
+        start(1, away, webhook(Format.NTFY, null));
+        Request began = next();
+        assertThat(began.title()).isEqualTo("blog is down");
+        assertThat(began.body()).isEqualTo("blog is down: start it");
+        recover();
+        assertThat(next().title()).isEqualTo("Solved: blog is down");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aTenantUsesUpOnlyItsOwnAlerts(boolean lost) {
+        recover();
+        for (int i = 0; i < 30; i++) {
+            String host = i + ".evil.test";
+            ofTenants.add(new ApplicationStatus(
+                    "a@" + host,
+                    "http",
+                    List.of(":443 " + host + "/"),
+                    lost ? List.of() : endpoints,
+                    null,
+                    0,
+                    RolloutStatus.NONE,
+                    "*.evil.test"));
+            problems.add(new Problem(Subject.application("a@" + host), "fails", Instant.EPOCH)
+                    .called(lost ? Problem.DOWN : "", ""));
+        }
+        start(1, webhook(Format.NTFY, null));
+        assertThat(Stream.generate(this::next).limit(ProblemIncidents.QUOTA + 1).map(Request::title))
+                .anyMatch(title -> title.contains("(others of *.evil.test)"));
+
+        Subject own = Subject.application("blog");
+        problems.add(new Problem(own, "fails", Instant.EPOCH));
+
+        assertThat(next().title()).isEqualTo("blog needs attention");
+    }
+}

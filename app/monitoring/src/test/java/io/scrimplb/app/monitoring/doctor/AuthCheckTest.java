@@ -1,0 +1,82 @@
+package io.scrimplb.app.monitoring.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.routing.registry.TestCluster;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.HttpListenerSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.RouteSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import org.junit.jupiter.api.Test;
+
+final class AuthCheckTest {
+
+    private static final AuthSpec AUTH = new AuthSpec(Map.of(), "sso", List.of(), List.of(), AuthSpec.Scope.UNKNOWN);
+
+    private static UpstreamSpec at(String name, String host, int port) {
+        return new UpstreamSpec(
+                name,
+                BalancePolicy.ROUND_ROBIN,
+                List.of(new EndpointSpec("static", new InetSocketAddress(host, port), 1, false)));
+    }
+
+    /** The program at port 3001 listens on all addresses. */
+    private static List<Diagnosis> findings(boolean tls, UpstreamSpec... upstreams) {
+        return AuthCheck.run(
+                ProxySpec.of(
+                        List.of(new HttpListenerSpec("8443", new InetSocketAddress(8443), tls, OptionalInt.empty())),
+                        List.of(new RouteSpec("8443", "a.test", "/", "app")),
+                        List.of(upstreams)),
+                address -> address.getPort() == 3001);
+    }
+
+    private static void assertWarns(List<Diagnosis> findings, String text) {
+        assertThat(findings)
+                .singleElement()
+                .matches(one ->
+                        one.level() == Diagnosis.Level.WARNING && one.message().contains(text));
+    }
+
+    @Test
+    void saysNothingWithoutAuthAndFineWithoutAWayAround() {
+        assertThat(findings(false, at("app", "192.0.2.1", 3001))).isEmpty();
+        assertThat(findings(true, at("app", "127.0.0.1", 3000).with(AUTH), at("other", "127.0.0.1", 3001)))
+                .extracting(Diagnosis::level)
+                .containsExactly(Diagnosis.Level.OK);
+    }
+
+    @Test
+    void warnsOfEachWayAround() {
+        assertWarns(findings(true, at("app", "192.0.2.1", 3000).with(AUTH)), "public address 192.0.2.1:3000");
+        assertWarns(findings(true, at("app", "127.0.0.1", 3001).with(AUTH)), "port 3001 on all addresses");
+        assertWarns(
+                findings(true, at("app", "10.0.0.1", 3000).with(AUTH), at("other", "10.0.0.1", 3000)),
+                "without auth through other");
+    }
+
+    @Test
+    void warnsOfPasswordsInClearText() {
+        assertWarns(findings(false, at("app", "10.0.0.1", 3000).with(AUTH)), "clear text at port 8443");
+    }
+
+    @Test
+    void aBackendWarnsOfTheOpenPortOfItsProtectedApplication() {
+        var settings = new ApplicationOptions(null, null, null, "{\"filters\": [{\"auth\": {\"login\": \"sso\"}}]}");
+        var guarded = new Application(
+                "app", List.of(), List.of("/"), null, 3000, ApplicationProtocol.HTTP, null, 100, settings);
+
+        assertWarns(
+                AuthCheck.run(List.of(guarded, TestCluster.http("open")), port -> true), "app listens at port 3000");
+        assertThat(AuthCheck.run(List.of(guarded), port -> false)).isEmpty();
+    }
+}

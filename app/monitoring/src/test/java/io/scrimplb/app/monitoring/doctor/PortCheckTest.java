@@ -1,0 +1,208 @@
+package io.scrimplb.app.monitoring.doctor;
+
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.SimulatedNetwork;
+import io.scrimplb.app.monitoring.doctor.Diagnosis.Level;
+import io.scrimplb.app.routing.control.ListenerStatus;
+import io.scrimplb.testing.RefusingAddress;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Two load balancers that look at each other.  */
+class PortCheckTest {
+    private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+
+    private final SimulatedNetwork network = new SimulatedNetwork();
+    private final PeerProbe own = join("lb-a", "1.0", Clock.systemUTC(), PATIENCE);
+    private PeerProbe other = join("lb-b", "1.0", Clock.systemUTC(), PATIENCE);
+    private ServerSocket cluster;
+    private ServerSocket open;
+    private int closed;
+
+    @BeforeEach
+    void open() throws Exception {
+        cluster = new ServerSocket(0, 10, LOOPBACK);
+        open = new ServerSocket(0, 10, LOOPBACK);
+        closed = RefusingAddress.portForLater();
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        own.close();
+        other.close();
+        cluster.close();
+        open.close();
+    }
+
+    @Test
+    void messagesKeepTheirText() {
+        other.close();
+        other = join("lb-b", "1.0", Clock.fixed(Instant.ofEpochMilli(17), ZoneOffset.UTC), PATIENCE);
+        List<String> sent = new CopyOnWriteArrayList<>();
+        network.tap(message -> sent.add(message.topic() + ": " + message.text()));
+        int port = open.getLocalPort();
+
+        own.probe(List.of(port, closed));
+
+        assertThat(sent)
+                .containsExactly(
+                        "doctor-ask: 1 " + port + "," + closed,
+                        "doctor-answer: 1 1.0 17 17 " + port + "=open," + closed + "=refused");
+    }
+
+    @Test
+    void saysThatAllIsWellIfTheOtherLoadBalancerReachesAllPorts() {
+        List<Diagnosis> findings = check(open.getLocalPort());
+
+        assertThat(findings).extracting(Diagnosis::check).containsExactly("ports", "clock", "versions");
+        assertThat(findings).extracting(Diagnosis::level).containsOnly(Level.OK);
+    }
+
+    @Test
+    void namesThePortThatTheOtherCannotReach() {
+        List<Diagnosis> findings = check(open.getLocalPort(), closed);
+
+        assertThat(findings)
+                .filteredOn(finding -> finding.level() == Level.FAULT)
+                .singleElement()
+                .satisfies(fault -> {
+                    assertThat(fault.check()).isEqualTo("ports");
+                    assertThat(fault.message())
+                            .startsWith("lb-b cannot reach port " + closed + " of this machine")
+                            .contains("firewall");
+                });
+    }
+
+    @Test
+    void findsClocksAndVersionsThatDiffer() {
+        other.close();
+        other = join("lb-b", "0.9", Clock.offset(Clock.systemUTC(), Duration.ofSeconds(-90)), PATIENCE);
+
+        List<Diagnosis> findings = check(open.getLocalPort());
+
+        assertThat(findings)
+                .filteredOn(finding -> finding.check().equals("clock"))
+                .singleElement()
+                .satisfies(clock -> {
+                    assertThat(clock.level()).isEqualTo(Level.FAULT);
+                    assertThat(clock.message()).matches("the clock of lb-b is [89]. s behind .*");
+                });
+        assertThat(findings)
+                .contains(new Diagnosis(
+                        "versions",
+                        Level.WARNING,
+                        "lb-b has version 0.9 and this load balancer 1.0: update the older one"));
+    }
+
+    @Test
+    void doesNotClaimAnythingWithoutAnAnswer() {
+        try (PeerProbe alone = join("lb-a", "1.0", Clock.systemUTC(), Duration.ofMillis(50))) {
+            network.lose(message -> true);
+            assertThat(check(alone, open.getLocalPort()))
+                    .extracting(Diagnosis::level)
+                    .containsExactly(Level.UNKNOWN);
+
+            network.leave("lb-b");
+            assertThat(check(alone, open.getLocalPort()))
+                    .extracting(Diagnosis::level)
+                    .containsOnly(Level.UNKNOWN);
+        }
+    }
+
+    @Test
+    void ignoresQuestionsAndAnswersThatMakeNoSense() {
+        for (String content : List.of("", " ", "x", "z 0,65536,x,-1", "z " + "80,".repeat(30_000))) {
+            network.send(new SimulatedNetwork.Message("lb-a", "lb-b", "doctor-ask", content));
+            network.send(new SimulatedNetwork.Message("lb-a", "lb-b", "doctor-answer", content));
+        }
+
+        assertThat(check(open.getLocalPort())).extracting(Diagnosis::level).containsOnly(Level.OK);
+    }
+
+    @Test
+    void tellsWhetherTheOtherReachesTheUdpPortOfHttp3() throws Exception {
+        try (DatagramSocket quic = new DatagramSocket(0, LOOPBACK);
+                DatagramSocket firewall = new DatagramSocket(0, LOOPBACK)) {
+            var server = CompletableFuture.runAsync(() -> loseOnePacketAndNegotiate(quic));
+
+            List<Diagnosis> findings = http3(Map.of(quic.getLocalPort(), 0L, firewall.getLocalPort(), 0L));
+
+            server.join();
+            assertThat(findings).extracting(Diagnosis::level).containsExactlyInAnyOrder(Level.OK, Level.WARNING);
+            assertThat(findings)
+                    .extracting(Diagnosis::message)
+                    .contains("UDP port " + quic.getLocalPort() + " (HTTP/3) is open, and lb-b reaches it")
+                    .anyMatch(message -> message.startsWith("lb-b cannot reach UDP port " + firewall.getLocalPort())
+                            && message.contains("Allow UDP"));
+        }
+    }
+
+    @Test
+    void aloneOnlyClientsFromTheInternetShowThatHttp3IsReached() {
+        network.leave("lb-b");
+
+        assertThat(http3(Map.of(443, 0L, 8443, 1L)))
+                .extracting(Diagnosis::level)
+                .containsExactly(Level.UNKNOWN, Level.OK);
+    }
+
+    private static void loseOnePacketAndNegotiate(DatagramSocket socket) {
+        try {
+            DatagramPacket packet = new DatagramPacket(new byte[1500], 1500);
+            socket.receive(packet);
+            socket.receive(packet);
+            assertThat(packet.getLength()).isGreaterThanOrEqualTo(1200);
+            packet.setData(new byte[] {(byte) 0x80, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1});
+            socket.send(packet);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private List<Diagnosis> http3(Map<Integer, Long> connections) {
+        return new PortCheck(own, "1.0")
+                .run(List.of(), cluster.getLocalPort(), new Http3Check(new TreeMap<>(connections))).stream()
+                        .filter(finding -> finding.message().contains("HTTP/3"))
+                        .toList();
+    }
+
+    private List<Diagnosis> check(int... ports) {
+
+        return check(own, ports);
+    }
+
+    private List<Diagnosis> check(PeerProbe view, int... ports) {
+        List<ListenerStatus> listeners = Arrays.stream(ports)
+                .mapToObj(port -> new ListenerStatus("" + port, "0.0.0.0:" + port, "http", true))
+                .toList();
+        return new PortCheck(view, "1.0").run(listeners, cluster.getLocalPort(), new Http3Check(new TreeMap<>()));
+    }
+
+    private PeerProbe join(String name, String version, Clock clock, Duration limit) {
+        network.leave(name);
+        PeerProbe probe = new PeerProbe(network.join(name, new Peers()), version, clock, limit);
+        probe.open(new FeatureContext());
+        return probe;
+    }
+}

@@ -1,0 +1,147 @@
+package io.scrimplb.app.monitoring.report;
+
+import io.scrimplb.app.routing.status.AdminStatus;
+
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.SimulatedNetwork;
+import io.scrimplb.app.monitoring.accesslog.RequestLogs;
+import io.scrimplb.app.monitoring.metrics.FakeTraffic;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.control.ListenerStatus;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.telemetry.ApplicationCounters;
+import io.scrimplb.testing.AdjustedClock;
+import io.scrimplb.testing.TestClock;
+import java.net.InetSocketAddress;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** A load balancer in a {@link SimulatedNetwork}, whose status and traffic a test sets. */
+final class MonitoredBalancer {
+    /** One clock for all, so that what a test lets happen later also has a later time. */
+    private static final Clock STEADY = new SteadyClock();
+
+    final FakeTraffic traffic = new FakeTraffic();
+    final List<ApplicationStatus> applications = new ArrayList<>();
+    final List<Problem> problems = new ArrayList<>();
+    final Map<String, String> reasons = new HashMap<>();
+    /** How far its clock is ahead of that of the others. */
+    volatile Duration ahead = Duration.ZERO;
+
+    final EventLog events;
+    final RequestLogs logs = new RequestLogs(Optional.empty());
+    final TestClock clock = new TestClock();
+    final TrafficHistory history;
+    /** May throw. */
+    volatile Runnable beforeStatus = () -> {};
+
+    final FleetView view;
+    private final Peers peers = new Peers();
+
+    /** Load balancers by name, which all answer in time, however busy this machine is. */
+    static Map<String, MonitoredBalancer> join(SimulatedNetwork network, String... names) {
+        return Stream.of(names)
+                .collect(Collectors.toMap(
+                        name -> name, name -> new MonitoredBalancer(network, name, Duration.ofSeconds(30))));
+    }
+
+    /** @param limit how long it waits for the others */
+    MonitoredBalancer(SimulatedNetwork network, String name, Duration limit) {
+        Clock own = new AdjustedClock(STEADY, () -> ahead);
+        events = new EventLog(own);
+        history = new TrafficHistory(traffic, clock, new FailureEvents(events, logs.sampler()), 3);
+        view = new FleetView(
+                new LocalReport(this::status, traffic, () -> reasons, Optional::empty, logs.sampler()),
+                events,
+                history,
+                peers,
+                limit,
+                own);
+        view.open(new FeatureContext());
+        network.join(
+                new Member("id-" + name, name, Role.LOAD_BALANCER, InetSocketAddress.createUnresolved(name, 9999)),
+                peers);
+    }
+
+    /** Counts the usage of an application. Each request has one byte, and its response the others. */
+    void serve(String application, int requests, int failed, int bytesEach) {
+        ApplicationCounters counters = traffic.applications.stream()
+                .filter(one -> one.application().equals(application))
+                .findFirst()
+                .orElseGet(() -> {
+                    traffic.applications.add(new ApplicationCounters(application, 1));
+                    return traffic.applications.get(traffic.applications.size() - 1);
+                });
+        for (int i = 0; i < requests; i++) {
+            counters.request(0);
+            counters.transferred(0, 1, bytesEach - 1);
+            if (i < failed) {
+                counters.failed(0);
+            }
+        }
+    }
+
+    AdminStatus status() {
+        beforeStatus.run();
+        PeerView cluster = peers.view().orElseThrow();
+        return new AdminStatus(
+                "9.9",
+                "lb",
+                Duration.ofSeconds(5),
+                true,
+                1,
+                cluster.all().stream()
+                        .map(one -> new MemberStatus(
+                                one.id(),
+                                one.name(),
+                                one.name(),
+                                Role.LOAD_BALANCER,
+                                one.name() + ":9999",
+                                MemberStatus.Condition.PRESENT,
+                                one.equals(cluster.self()),
+                                null))
+                        .toList(),
+                applications,
+                List.of(new ListenerStatus("443", "*:443", "https", true)),
+                List.of(),
+                problems);
+    }
+
+    /** The system's time, but no two readings are equal and none is earlier than the one before. Thread-safe. */
+    private static final class SteadyClock extends Clock {
+        private Instant last = Instant.EPOCH;
+
+        @Override
+        public synchronized Instant instant() {
+            Instant now = Instant.now().truncatedTo(ChronoUnit.MICROS);
+            last = now.isAfter(last) ? now : last.plus(1, ChronoUnit.MICROS);
+            return last;
+        }
+
+        @Override
+        public ZoneId getZone() {
+            return ZoneOffset.UTC;
+        }
+
+        @Override
+        public Clock withZone(ZoneId zone) {
+            throw new UnsupportedOperationException("no test needs it");
+        }
+    }
+}

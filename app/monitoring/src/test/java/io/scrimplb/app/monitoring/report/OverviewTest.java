@@ -1,0 +1,312 @@
+package io.scrimplb.app.monitoring.report;
+
+import io.scrimplb.app.routing.status.ClusterEvent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.monitoring.api.FleetResources;
+import io.scrimplb.app.monitoring.api.HistoryResources;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Caller;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.peers.SimulatedNetwork;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.Condition;
+import io.scrimplb.proxy.spec.ConditionalSpec;
+import io.scrimplb.proxy.spec.DenySpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.proxy.telemetry.AccessRecord;
+import io.scrimplb.proxy.telemetry.ApplicationCounters;
+import io.scrimplb.proxy.telemetry.RequestCounters;
+import io.scrimplb.proxy.telemetry.RequestSeverity;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.zip.GZIPInputStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What the first page of the console gets from two load balancers. */
+final class OverviewTest {
+    private final SimulatedNetwork network = new SimulatedNetwork();
+    private final Map<String, MonitoredBalancer> fleet = MonitoredBalancer.join(network, "lb-a", "lb-b");
+    private final MonitoredBalancer asked = fleet.get("lb-a");
+    private final List<UpstreamSpec> upstreams = new ArrayList<>();
+    private final Overview overview = new Overview(
+            asked.view, () -> ProxySpec.of(List.of(), List.of(), upstreams), () -> SharedConfig.EMPTY, () -> "off");
+    private final EventFeed feed = new EventFeed(asked.view);
+
+    @AfterEach
+    void close() {
+        fleet.values().forEach(balancer -> balancer.view.close());
+    }
+
+    private static EndpointStatus endpoint(String address) {
+        return new EndpointStatus(
+                "web1-1", address, 100, null, false, 0, Map.of(), "", new EndpointStatus.Origin("web1", ""));
+    }
+
+    private void offer(String name, String... routes) {
+        fleet.get("lb-a")
+                .applications
+                .add(new ApplicationStatus(
+                        name, "http", List.of(routes), List.of(endpoint("[100:0:0:0:0:0:0:1]:3000")), null));
+        fleet.get("lb-b")
+                .applications
+                .add(new ApplicationStatus(name, "http", List.of(routes), List.of(endpoint("10.0.0.1:3000")), null));
+    }
+
+    private void sample() {
+        fleet.values().forEach(balancer -> balancer.history.sample(System.nanoTime()));
+    }
+
+    private JsonNode row(String name) {
+        return overview.application(name, HistorySpan.DAY).orElseThrow();
+    }
+
+    private Reply get(String name, Access role, Map<String, String> headers, String... parameters) throws IOException {
+        Map<String, List<String>> query = Stream.of(parameters)
+                .map(one -> one.split("="))
+                .collect(Collectors.toMap(one -> one[0], one -> List.of(one[1])));
+        String path = "/api/v1/" + name;
+        return Stream.concat(
+                        new FleetResources(asked.view, feed, overview, "now"::equals).all().stream(),
+                        new HistoryResources(asked.view).all().stream())
+                .filter(resource ->
+                        resource.path().equals(path) && (role == Access.OPERATE || resource.access() == role))
+                .findFirst()
+                .orElseThrow()
+                .handler()
+                .answer(new AdminRequest(
+                        "GET",
+                        path,
+                        Map.of(),
+                        query,
+                        Optional.empty(),
+                        new byte[0],
+                        InetAddress.getLoopbackAddress(),
+                        new Caller("anna", role, Claims.UNLIMITED),
+                        headers));
+    }
+
+    private JsonNode read(String name, Access role, String... parameters) throws IOException {
+        return new JsonTrees().readTree(get(name, role, Map.of(), parameters).body());
+    }
+
+    @Test
+    void theCountsOfAllLoadBalancersAreAddedExactly() throws IOException {
+        offer("blog", ":443 blog.test/");
+        asked.serve("blog", 1, 0, 1_000);
+        fleet.get("lb-b").serve("blog", 2, 1, 500);
+        asked.serve(RequestCounters.NO_APPLICATION, 1, 0, 7);
+        sample();
+
+        JsonNode page = overview.page(HistorySpan.DAY, "", 0, 25);
+
+        JsonNode blog = page.path("applications").path(0);
+        assertThat(blog.path("total")).hasToString("{\"requests\":3,\"errors\":1,\"bytes-in\":3,\"bytes-out\":1997}");
+        assertThat(blog.path("trend")).hasSize(24).last().hasToString("3");
+        assertThat(blog.path("endpoints").findValuesAsText("label"))
+                .as("at two addresses")
+                .containsExactly("web1:3000");
+        assertThat(page.at("/totals/requests").asInt()).isEqualTo(4);
+        assertThat(read("usage", Access.READ, "application=blog").path("days"))
+                .hasSize(30)
+                .last()
+                .asString()
+                .startsWith("{\"date\":\"2026-11-21\",\"requests\":3,");
+    }
+
+    @Test
+    void aRowHasTheLinksThatAClientCanOpenOrElseItsPorts() {
+        offer("wiki", ":443 example.com/wiki", ":443 *.example.com/", ":8080 old.test/", ":443 raw.test tls");
+        offer("db", ":5432 tcp");
+
+        assertThat(row("wiki").path("urls"))
+                .extracting(JsonNode::asText)
+                .containsExactly("https://example.com/wiki", "http://old.test:8080", "https://raw.test");
+        assertThat(row("db").path("ports")).extracting(JsonNode::asText).containsExactly("5432/tcp");
+        assertThat(row("db").path("machines")).extracting(JsonNode::asText).containsExactly("web1");
+    }
+
+    @Test
+    void protectionIsOnlyWhatIsInForceForTheDomainsOfTheApplication() {
+        offer("blog", ":443 a.test/", ":443 b.test/");
+        AuthSpec password = new AuthSpec(Map.of("anna", "hash"), "", List.of(), List.of(), AuthSpec.Scope.UNKNOWN);
+        AuthSpec login = new AuthSpec(Map.of(), "office", List.of(), List.of(), AuthSpec.Scope.UNKNOWN);
+        upstreams.add(UpstreamSpec.local(
+                "blog",
+                when(List.of(), List.of("/admin"), password),
+                when(List.of("other.test"), List.of(), login),
+                when(List.of("a.test", "b.test"), List.of(), new AllowSpec(List.of("10.0.0.0/8"))),
+                when(List.of("a.test"), List.of(), new DenySpec(List.of("10.0.0.1")))));
+
+        assertThat(row("blog").path("protection"))
+                .extracting(JsonNode::asText)
+                .containsExactly("password", "allow", "deny");
+        assertThat(row("blog").path("partly")).extracting(JsonNode::asText).containsExactly("password", "deny");
+    }
+
+    private static FilterSpec when(List<String> domains, List<String> paths, FilterSpec filter) {
+        return new ConditionalSpec(
+                new Condition(domains, paths, List.of(), List.of(), List.of(), List.of(), Map.of()), List.of(), filter);
+    }
+
+    @Test
+    void anApplicationWithAProblemComesFirstAlsoIfOnlyTheOtherLoadBalancerSeesIt() {
+        Stream.of("a", "b", "c", "d").forEach(name -> offer(name, ":443 " + name + ".test/"));
+        fleet.get("lb-b").problems.add(new Problem(Subject.application("d"), "is odd", Instant.EPOCH));
+
+        assertThat(overview.page(HistorySpan.DAY, "", 0, 2).path("applications"))
+                .extracting(row -> row.path("name").asText())
+                .containsExactly("d", "a");
+        assertThat(overview.page(HistorySpan.DAY, "", 3, 2).path("applications"))
+                .extracting(row -> row.path("name").asText())
+                .containsExactly("c");
+        assertThat(overview.page(HistorySpan.DAY, "B.TEST", 0, 2)
+                        .path("matched")
+                        .asInt())
+                .isEqualTo(1);
+    }
+
+    @Test
+    void anHourOfAnOpenConsoleCostsAFewMegabytesWithFiveThousandApplications() throws IOException {
+        Random random = new Random(1);
+        for (int i = 0; i < 5_000; i++) {
+            String name = "application-" + Long.toHexString(random.nextLong());
+            offer(name, ":443 " + name + ".example.com/");
+            for (MonitoredBalancer balancer : fleet.values()) {
+                ApplicationCounters counters = new ApplicationCounters(name, 1);
+                counters.request(0);
+                counters.transferred(0, random.nextInt(1 << 20), random.nextInt(1 << 30));
+                balancer.traffic.applications.add(counters);
+                balancer.events.add(
+                        ClusterEvent.info("application-appeared", "application " + name, "is offered by web1"));
+            }
+        }
+        sample();
+        AtomicLong between = new AtomicLong();
+        network.tap(message -> between.addAndGet(message.toString().length()));
+        Map<String, String> gzip = Map.of("accept-encoding", "gzip, br");
+
+        Reply page = get("overview", Access.READ, gzip);
+        int others = get("history", Access.READ, gzip, "span=24h").body().length
+                + get("events", Access.READ, gzip, "limit=30").body().length;
+
+        JsonNode shown =
+                new JsonTrees().readTree(new GZIPInputStream(new ByteArrayInputStream(page.body())).readAllBytes());
+        assertThat(shown.path("applications")).hasSize(25);
+        assertThat(shown.at("/totals/requests").asInt()).isEqualTo(10_000);
+        assertThat(between.get()).isGreaterThan(1_000);
+        assertThat(360 * (page.body().length + others + between.get()))
+                .as("all three every 10 s")
+                .isLessThan(10_000_000);
+    }
+
+    @Test
+    void aViewerReadsTheLogButNeitherSeesNorFindsTheAddressesOfClients() throws IOException {
+        offer("blog", ":443 blog.test/");
+        log("blog", "/old", 404);
+        log("blog", "/new", 200);
+
+        assertThat(read("log", Access.READ).path("log")).hasSize(2).noneMatch(request -> request.has("client"));
+        assertThat(read("log", Access.READ, "filter=203.0.113").path("log")).isEmpty();
+        assertThat(read("log", Access.OPERATE, "filter=203.0.113").findValuesAsText("client"))
+                .hasSize(2);
+        assertThat(read("log", Access.READ, "filter=WEB1", "status=4xx", "limit=1")
+                        .findValuesAsText("url"))
+                .containsExactly("http://blog.test/old");
+    }
+
+    @Test
+    void theConsoleItselfShowsOnlyInTheBytesAndWithItsFailures() throws IOException {
+        asked.serve(ConsoleConfig.UPSTREAM, 5, 0, 11);
+        log(ConsoleConfig.UPSTREAM, "/api/v1/overview", 200);
+        log(ConsoleConfig.UPSTREAM, "/api/v1/failing", 500);
+        sample();
+
+        JsonNode totals = overview.page(HistorySpan.DAY, "", 0, 0).path("totals");
+
+        assertThat(totals.path("requests").asInt()).isZero();
+        assertThat(totals.path("bytes-out").asInt()).isEqualTo(50);
+        assertThat(read("log", Access.READ).findValuesAsText("status")).containsExactly("500");
+    }
+
+    private void log(String application, String path, int status) throws IOException {
+        var line = new AccessRecord(
+                1,
+                application,
+                "80",
+                "blog.test",
+                "GET",
+                path,
+                "HTTP/1.1",
+                status,
+                1,
+                1,
+                InetAddress.getByName("203.0.113.9"),
+                new InetSocketAddress("10.0.0.1", 3000),
+                0,
+                1,
+                1,
+                0,
+                null,
+                "id",
+                null,
+                null,
+                null);
+        Optional.ofNullable(fleet.get("lb-b").logs.receiver(application, RequestSeverity.of(status, null, false), true))
+                .ifPresent(log -> log.write(line));
+    }
+
+    @Test
+    void onlyTheCurrentRevisionOfADocumentCanBeUndone() throws IOException {
+        Stream.of("before", "now")
+                .forEach(revision -> asked.events.add(new ClusterEvent(
+                        ClusterEvent.Severity.INFO,
+                        "configuration-changed",
+                        "applications/blog",
+                        "changed by anna",
+                        revision)));
+
+        assertThat(read("events", Access.READ).path("events"))
+                .extracting(event -> event.has("undo"))
+                .containsExactly(false, true);
+    }
+
+    @Test
+    void aParameterOutOfRangeGetsOneLine() throws IOException {
+        for (String wrong : List.of("limit=101", "offset=-1", "span=7d", "filter=" + "x".repeat(301))) {
+            Reply reply = get("overview", Access.READ, Map.of(), wrong);
+
+            assertThat(reply.status()).isEqualTo(400);
+            assertThat(new String(reply.body(), StandardCharsets.UTF_8))
+                    .startsWith(wrong.split("=")[0])
+                    .hasLineCount(1);
+        }
+    }
+}

@@ -1,0 +1,188 @@
+package io.scrimplb.app.monitoring.report;
+
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.ClusterEvent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.certificates.CertificateSource;
+import io.scrimplb.app.core.certificates.CertificateStatus;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.registry.MemberStatus.Condition;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.telemetry.EndpointFact;
+import io.scrimplb.proxy.telemetry.UpstreamCondition;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+final class StatusChangesTest {
+    private static final String ADDRESS = "10.0.0.7:8081";
+
+    /** A status that tests build step by step. */
+    private static final class Look {
+        final List<MemberStatus> members = new ArrayList<>();
+        final List<ApplicationStatus> applications = new ArrayList<>();
+        final List<Problem> problems = new ArrayList<>();
+        final List<CertificateStatus> certificates = new ArrayList<>();
+
+        Look member(String name, Condition condition) {
+            members.add(new MemberStatus(name, name, name, Role.BACKEND, name + ":9999", condition, false, null));
+            return this;
+        }
+
+        Look blog(Map<String, String> versionsByMember, EndpointFact... facts) {
+            List<EndpointStatus> endpoints = new ArrayList<>();
+            List<UpstreamCondition.OfEndpoint> conditions = new ArrayList<>();
+            versionsByMember.forEach((member, version) -> {
+                endpoints.add(new EndpointStatus(member, ADDRESS, 100, version, false));
+                Map<EndpointFact, Instant> against = new EnumMap<>(EndpointFact.class);
+                for (EndpointFact fact : facts) {
+                    against.put(fact, Instant.EPOCH);
+                }
+                conditions.add(new UpstreamCondition.OfEndpoint(member, ADDRESS, 0, against));
+            });
+            applications.add(new ApplicationStatus("blog", "http", List.of(), endpoints, null)
+                    .with(new UpstreamCondition("blog", 0, conditions)));
+            return this;
+        }
+
+        Look problem(Subject object, String message) {
+            problems.add(new Problem(object, message, Instant.EPOCH));
+            return this;
+        }
+
+        Look down(String message) {
+            problems.add(new Problem(Subject.application("blog"), message).called(Problem.DOWN, "blog is down"));
+            return this;
+        }
+
+        Look withoutCertificate(String why) {
+            certificates.add(new CertificateStatus("a.test", CertificateSource.ACME, List.of(), null, null, why, null));
+            return this;
+        }
+
+        AdminStatus status() {
+            return new AdminStatus(
+                    "1", "lb", Duration.ZERO, true, 1, members, applications, List.of(), certificates, problems);
+        }
+    }
+
+    private static List<String> changes(Look before, Look after) {
+        return StatusChanges.between(before.status(), after.status()).stream()
+                .map(event -> event.kind() + ", " + event.object() + ": " + event.message())
+                .toList();
+    }
+
+    @Test
+    void membersThatComeGoAndStopAnsweringAreTold() {
+        assertThat(changes(
+                        new Look()
+                                .member("gone", Condition.CONFIRMED)
+                                .member("ill", Condition.CONFIRMED)
+                                .member("back", Condition.SUSPECTED),
+                        new Look()
+                                .member("ill", Condition.SUSPECTED)
+                                .member("back", Condition.CONFIRMED)
+                                .member("new", Condition.ASKED)))
+                .containsExactlyInAnyOrder(
+                        "member-left, backend gone: left the cluster",
+                        "member-suspected, backend ill: does not answer",
+                        "member-recovered, backend back: answers again",
+                        "member-joined, backend new: joined the cluster");
+    }
+
+    @Test
+    void anEjectedEndpointIsToldOnceWithItsReasonAndTheLossOfTheApplication() {
+        Look well = new Look().blog(Map.of("web-1", "1.0"));
+        Look ill = new Look()
+                .blog(Map.of("web-1", "1.0"), EndpointFact.EJECTED)
+                .down(ADDRESS + " refuses connections: start the application there");
+
+        assertThat(changes(well, ill))
+                .containsExactly(
+                        "endpoint-ejected, application blog: " + ADDRESS
+                                + " on web-1 is ejected: it refuses connections: start the application there",
+                        "application-lost, application blog: has no endpoint left that is fit for requests");
+        assertThat(changes(ill, ill)).isEmpty();
+        assertThat(changes(ill, well))
+                .containsExactly(
+                        "endpoint-fit, application blog: " + ADDRESS + " on web-1 is fit for requests again",
+                        "application-recovered, application blog: has an endpoint again");
+    }
+
+    @Test
+    void aNewVersionIsToldWhenItsFirstEndpointStarts() {
+        Look old = new Look().blog(Map.of("web-1", "1.0"));
+        Look mixed = new Look().blog(Map.of("web-1", "1.0", "web-2", "2.0"));
+
+        assertThat(changes(old, mixed))
+                .containsExactly("version-started, application blog: version 2.0 started on web-2");
+        assertThat(changes(mixed, new Look().blog(Map.of("web-1", "2.0", "web-2", "2.0"))))
+                .isEmpty();
+    }
+
+    @Test
+    void whatAnOperatorTakesOutOfServiceIsNoWarning() {
+        List<ClusterEvent> events = StatusChanges.between(
+                new Look().blog(Map.of("web-1", "1.0")).status(),
+                new Look().blog(Map.of("web-1", "1.0"), EndpointFact.DRAINING).status());
+
+        assertThat(events.get(0).kind()).isEqualTo("endpoint-draining");
+        assertThat(events.get(0).severity()).isEqualTo(ClusterEvent.Severity.INFO);
+        assertThat(events.get(1).severity()).as("clients get errors").isEqualTo(ClusterEvent.Severity.ERROR);
+    }
+
+    @Test
+    void anOrderOfACertificateIsToldOnlyWhenItFails() {
+        Look ordered = new Look().withoutCertificate(CertificateStatus.BEING_ORDERED);
+
+        assertThat(changes(new Look(), ordered)).isEmpty();
+        assertThat(changes(ordered, new Look().withoutCertificate("was refused")))
+                .containsExactly("certificate-failing, certificate a.test: was refused");
+    }
+
+    @Test
+    void problemsAreToldWhenTheyBeginAndEnd() {
+        Look bad = new Look().problem(new Subject("listener", "80"), "is in use");
+
+        assertThat(changes(new Look(), bad)).containsExactly("problem-began, listener 80: is in use");
+        assertThat(changes(bad, new Look())).containsExactly("problem-ended, listener 80: no longer: is in use");
+    }
+
+    @Test
+    void aTenantThatComesGoesAndReportsProblemsRemovesNoEventOfTheOperator() {
+        EventLog log = new EventLog(Clock.systemUTC());
+        log.add(ClusterEvent.info("problem-began", "listener 80", "the operator's"));
+        log.add(ClusterEvent.info("member-left", "backend web1", "the operator's"));
+
+        for (int i = 0; i < EventLog.CAPACITY; i++) {
+            Look there = new Look().problem(new Subject("backend", "t" + i), "is false");
+            there.members.add(new MemberStatus(
+                    "t" + i,
+                    "t" + i,
+                    "t",
+                    Role.BACKEND,
+                    "t:9999",
+                    Condition.CONFIRMED,
+                    false,
+                    new Claims(List.of("evil.test"), List.of())));
+            StatusChanges.between(new Look().status(), there.status()).forEach(log::add);
+            StatusChanges.between(there.status(), new Look().status()).forEach(log::add);
+        }
+
+        assertThat(log.since("").findValuesAsText("message"))
+                .filteredOn("the operator's"::equals)
+                .hasSize(2);
+    }
+}

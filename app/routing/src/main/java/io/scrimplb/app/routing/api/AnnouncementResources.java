@@ -1,0 +1,290 @@
+package io.scrimplb.app.routing.api;
+
+import io.scrimplb.app.core.api.Confirmation;
+import io.scrimplb.app.core.api.ReplicatedReply;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.config.AnnouncedApplication;
+import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.core.config.ConfigException;
+import io.scrimplb.app.model.application.Effects;
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.peers.Replication;
+import io.scrimplb.app.routing.control.ListenerStatus;
+import io.scrimplb.app.routing.lease.LeaseException;
+import io.scrimplb.app.routing.lease.LeaseRequest;
+import io.scrimplb.app.routing.lease.LeaseService;
+import io.scrimplb.app.routing.lease.LeaseView;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** Announcements of servers without a backend process: {@code /api/v1/announcements}. Thread-safe. */
+public final class AnnouncementResources {
+    private static final String ALL = "/api/v1/announcements";
+    private static final String ONE = ALL + "/{name}";
+
+    private static final String DEFAULT_LENGTH = "60s";
+    private static final ScalarType<Duration> LENGTH =
+            ScalarTypes.duration(LeaseService.MIN_LENGTH, LeaseService.MAX_LENGTH);
+
+    /** Long enough for an attempt to connect to the endpoint. */
+    private static final long WAIT_SECONDS = 8;
+
+    private final LeaseService leases;
+    private final Supplier<List<ListenerStatus>> listeners;
+    private final JsonTrees mapper = new JsonTrees();
+
+    /** @param listeners the present listeners */
+    public AnnouncementResources(LeaseService leases, Supplier<List<ListenerStatus>> listeners) {
+        this.leases = leases;
+        this.listeners = listeners;
+    }
+
+    public List<Resource> list() {
+        return List.of(
+                new Resource("GET", ALL, Access.READ, this::all),
+                new Resource("GET", ONE, Access.ANNOUNCE, this::one),
+                new Resource("PUT", ONE, Access.ANNOUNCE, this::announce),
+                new Resource("DELETE", ONE, Access.ANNOUNCE, this::end));
+    }
+
+    /** A refusal for the caller. */
+    private static final class RejectedException extends Exception {
+        private static final long serialVersionUID = 1;
+
+        private final transient Reply reply;
+
+        RejectedException(int status, String text) {
+            super(text);
+            reply = Reply.text(status, text);
+        }
+    }
+
+    private Reply announce(AdminRequest request) throws IOException {
+        try {
+            Duration length = value("lease", LENGTH, request.parameter("lease").orElse(DEFAULT_LENGTH));
+            AnnouncedApplication announced = read(request);
+            InetAddress client = withoutZone(request.client());
+            InetAddress address = announced.address().orElse(client);
+            checkAddress(address, client, request.caller().claims());
+            var wanted = new LeaseRequest(
+                    announced.application().toApplication(),
+                    address,
+                    client,
+                    request.caller().claims(),
+                    request.caller().credential(),
+                    request.caller().name(),
+                    length);
+            Effects effects = await(leases.effectsOf(wanted));
+            Optional<Reply> unsaved = Confirmation.isDryRun(request)
+                    ? Optional.of(json(200, Confirmation.preview(effects)))
+                    : Confirmation.refusal(request, effects);
+            if (unsaved.isPresent()) {
+                return unsaved.get();
+            }
+            LeaseService.Stored<LeaseView> lease = await(leases.announce(wanted));
+            ObjectNode json = mapper.createObjectNode();
+            if (!effects.takesAway().isEmpty()) {
+                Confirmation.write(effects, json);
+            }
+            boolean served = write(lease.result(), json);
+            Replication replication = lease.replication();
+            json.put("message", withMissing(json.path("message").asText(), replication));
+            int status = ReplicatedReply.of(replication, json).status();
+            return json(served ? status : 202, json);
+        } catch (ConfigException e) {
+            return Reply.text(
+                    422, e.problems().stream().map(ConfigProblem::toString).collect(Collectors.joining("; ")));
+        } catch (RejectedException e) {
+            return e.reply;
+        }
+    }
+
+    /** Adds who has not stored a change, if anybody. */
+    private static String withMissing(String message, Replication replication) {
+        return replication.missing().isEmpty() && !replication.isProvisional()
+                ? message
+                : message + "; " + replication.message();
+    }
+
+    /** One at a time, since the largest body takes 2 MB while it is checked. */
+    private synchronized AnnouncedApplication read(AdminRequest request) throws ConfigException {
+        return AnnouncedApplication.read(request.variable("name"), request.text());
+    }
+
+    /** Otherwise a token for one server could announce another one, or take its place. */
+    private static void checkAddress(InetAddress address, InetAddress client, Claims claims) throws RejectedException {
+        if (!address.equals(client) && !claims.allowsAddress(address)) {
+            throw new RejectedException(
+                    403,
+                    "this token does not allow the address " + address.getHostAddress() + "; this request comes from "
+                            + client.getHostAddress() + ": announce from the server itself, or use a token that names"
+                            + " its address (--addresses)");
+        }
+    }
+
+    private Reply end(AdminRequest request) throws IOException {
+        if (Confirmation.isDryRun(request)) {
+            return Reply.text(400, "nothing was changed, but the end of an announcement has no dry-run");
+        }
+        try {
+            String name = request.variable("name");
+            Claims claims = request.caller().claims();
+            InetAddress client = withoutZone(request.client());
+            Optional<String> wanted = request.parameter("address");
+            InetAddress address = wanted.isPresent() ? value("address", NetworkTypes.ADDRESS, wanted.get()) : client;
+            checkAddress(address, client, claims);
+            LeaseService.Stored<List<String>> ended = await(leases.end(name, address, claims));
+            if (!ended.result().isEmpty()) {
+                return Reply.text(
+                        ended.replication().isProvisional() ? 202 : 200,
+                        withMissing("removed " + String.join(", ", ended.result()), ended.replication()));
+            }
+            List<String> others =
+                    named(name, claims).stream().map(LeaseView::endpoint).toList();
+            return Reply.text(
+                    404,
+                    "no server at " + address.getHostAddress() + " announced " + name
+                            + (others.isEmpty()
+                                    ? ""
+                                    : "; there is " + String.join(", ", others) + ": name it with ?address="));
+        } catch (RejectedException e) {
+            return e.reply;
+        }
+    }
+
+    private Reply all(AdminRequest request) throws IOException {
+        try {
+            return reply(await(leases.list(Claims.UNLIMITED)));
+        } catch (RejectedException e) {
+            return e.reply;
+        }
+    }
+
+    private Reply one(AdminRequest request) throws IOException {
+        try {
+            String name = request.variable("name");
+            List<LeaseView> found = named(name, request.caller().claims());
+            return found.isEmpty() ? Reply.text(404, "nobody announced " + name + " here") : reply(found);
+        } catch (RejectedException e) {
+            return e.reply;
+        }
+    }
+
+    private List<LeaseView> named(String name, Claims claims) throws IOException, RejectedException {
+        return await(leases.list(claims)).stream()
+                .filter(lease -> ApplicationVersion.isNamedBy(
+                        name, lease.application().name(), lease.application().version()))
+                .toList();
+    }
+
+    private Reply reply(List<LeaseView> found) throws IOException {
+        ObjectNode json = mapper.createObjectNode();
+        ArrayNode list = json.putArray("announcements");
+        found.forEach(lease -> write(lease, list.addObject()));
+        return json(200, json);
+    }
+
+    private Reply json(int status, ObjectNode json) throws IOException {
+        // With a line end, for terminals.
+        String text = json.toPrettyString() + "\n";
+        return Reply.json(status, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** @return whether clients can reach it */
+    private boolean write(LeaseView lease, ObjectNode json) {
+        List<ServedRoute> routes = ServedRoute.of(lease.routes(), listeners.get());
+        List<String> problems = new ArrayList<>(lease.problems());
+        routes.stream()
+                .filter(route -> !route.open())
+                .map(route -> "port " + route.port() + " cannot be opened on this load balancer")
+                .distinct()
+                .forEach(problems::add);
+        List<String> urls =
+                routes.stream().filter(ServedRoute::open).map(ServedRoute::url).toList();
+        // Nothing checks a UDP port.
+        boolean answers = lease.failure().isEmpty()
+                && (lease.answered().isPresent()
+                        || !lease.application().protocol().usesTcp());
+        String message;
+        if (urls.isEmpty()) {
+            message = "not served: "
+                    + (problems.isEmpty() ? "not routed yet; ask again in some seconds" : problems.get(0));
+        } else if (answers) {
+            message = "served at " + urls.get(0) + (urls.size() > 1 ? " and " + (urls.size() - 1) + " more" : "");
+        } else if (lease.failure().isEmpty()) {
+            message = "not served: "
+                    + (problems.isEmpty() ? "not checked yet; ask again in some seconds" : problems.get(0));
+        } else {
+            message = lease.endpoint() + " does not answer: " + lease.failure();
+        }
+        json.put("name", lease.application().name());
+        json.put("endpoint", lease.endpoint());
+        json.put("message", message);
+        ArrayNode served = json.putArray("served-at");
+        urls.forEach(served::add);
+        ArrayNode faults = json.putArray("problems");
+        problems.forEach(faults::add);
+        json.put("announced-by", lease.by());
+        json.put("lease-seconds", lease.length().toSeconds());
+        json.put("left-seconds", lease.left().plusMillis(500).toSeconds());
+        lease.answered().ifPresent(age -> json.put("answered-seconds-ago", age.toSeconds()));
+        if (!lease.failure().isEmpty()) {
+            json.put("failure", lease.failure());
+        }
+        return !urls.isEmpty() && answers;
+    }
+
+    private static <T> T value(String name, ScalarType<T> type, String text) throws RejectedException {
+        try {
+            return type.parse(text);
+        } catch (BadValueException bad) {
+            throw new RejectedException(400, name + " " + bad.reason());
+        }
+    }
+
+    /** IPv6 addresses may have the zone of the interface, which means nothing elsewhere. */
+    private static InetAddress withoutZone(InetAddress address) throws IOException {
+        return InetAddress.getByAddress(address.getAddress());
+    }
+
+    private static <T> T await(CompletableFuture<T> answer) throws IOException, RejectedException {
+        try {
+            return answer.get(WAIT_SECONDS, TimeUnit.SECONDS);
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof LeaseException refused) {
+                throw new RejectedException(refused.isTemporary() ? 503 : 422, String.valueOf(refused.getMessage()));
+            }
+            throw new IOException("announcements cannot be handled", e);
+        } catch (TimeoutException e) {
+            throw new RejectedException(
+                    504, "no answer in " + WAIT_SECONDS + " s; the change may have been made, try again");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException();
+        }
+    }
+}

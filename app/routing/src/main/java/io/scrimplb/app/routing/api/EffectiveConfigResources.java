@@ -1,0 +1,164 @@
+package io.scrimplb.app.routing.api;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.scrimplb.app.core.config.EffectiveConfig;
+import io.scrimplb.app.model.application.EndpointOverride;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.model.schema.ConfigNames;
+import io.scrimplb.app.model.schema.EffectiveValue;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.registry.RegistryStatus;
+import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** {@code /api/v1/effective-config}: the values in use, and where each of them comes from. Thread-safe. */
+public final class EffectiveConfigResources {
+    private static final JsonFactory JSON = new JsonFactory();
+
+    private final Supplier<LoadedConfig> loaded;
+    private final Supplier<SharedConfig> shared;
+    private final Supplier<RegistryStatus> known;
+
+    private EffectiveConfigResources(
+            Supplier<LoadedConfig> loaded, Supplier<SharedConfig> shared, Supplier<RegistryStatus> known) {
+        this.loaded = loaded;
+        this.shared = shared;
+        this.known = known;
+    }
+
+    /**
+     * @param loaded the configuration file with environment and flags
+     * @param shared what operators changed at the admin address
+     */
+    public static List<Resource> of(
+            Supplier<LoadedConfig> loaded, Supplier<SharedConfig> shared, Supplier<RegistryStatus> known) {
+        EffectiveConfigResources resources = new EffectiveConfigResources(loaded, shared, known);
+        return List.of(
+                new Resource("GET", "/api/v1/effective-config", Access.READ, request -> resources.loadBalancer()),
+                new Resource("GET", "/api/v1/effective-config/{application}", Access.READ, resources::application));
+    }
+
+    private Reply loadBalancer() throws IOException {
+        return json(EffectiveConfig.of(loaded.get(), shared.get()));
+    }
+
+    private Reply application(AdminRequest request) throws IOException {
+        String name = request.variable("application");
+        RegistryStatus now = known.get();
+        Optional<ApplicationStatus> application = now.applications().stream()
+                .filter(one -> one.name().equals(name))
+                .findFirst();
+        if (application.isEmpty()) {
+            return Reply.text(404, "no application has this name now; /api/v1/status lists them");
+        }
+        SharedConfig decided = shared.get();
+        RegistryStatus.OwnSettings own = now.ownSettings().get(name);
+        List<EffectiveValue> values = new ArrayList<>(loaded.get()
+                .config()
+                .loadBalancer()
+                .defaults()
+                .with(decided)
+                .values(
+                        name,
+                        own == null ? null : own.text(),
+                        own == null ? ValueOrigin.DEFAULT : offeredBy(own.member(), name, decided)));
+        maintenance(name, decided, values);
+        for (EndpointStatus endpoint : application.get().endpoints()) {
+            endpoint(name, endpoint, decided, now.members(), values);
+        }
+        return json(values);
+    }
+
+    private static void maintenance(String name, SharedConfig decided, List<EffectiveValue> values) {
+        decided.application(name).maintenance().ifPresent(maintenance -> {
+            ValueOrigin origin = document(name);
+            values.add(new EffectiveValue("maintenance.message", maintenance.message(), origin));
+            values.add(new EffectiveValue(
+                    "maintenance.until",
+                    maintenance.until().map(Object::toString).orElse(EffectiveValue.NOT_SET),
+                    origin));
+            values.add(new EffectiveValue(
+                    "maintenance.allow", maintenance.allowed().toString(), origin));
+        });
+    }
+
+    private void endpoint(
+            String application,
+            EndpointStatus endpoint,
+            SharedConfig decided,
+            List<MemberStatus> members,
+            List<EffectiveValue> values) {
+        EndpointOverride decision = decided.application(application).endpoint(endpoint.address());
+        AdminState state = decision.state();
+        ValueOrigin origin = state == AdminState.ENABLED ? ValueOrigin.DEFAULT : document(application);
+        for (MemberStatus member : members) {
+            AdminState ofMember = decided.member(member.host(), member.handle());
+            if (member.handle().equals(endpoint.member()) && ofMember.compareTo(state) > 0) {
+                state = ofMember;
+                String named = decided.members().get(member.host()) == ofMember ? member.host() : member.handle();
+                origin = new ValueOrigin.Document("members/" + named);
+            }
+        }
+        String path = "endpoints." + endpoint.address();
+        values.add(new EffectiveValue(path + ".state", ConfigNames.of(state), origin));
+        values.add(new EffectiveValue(
+                path + ".weight",
+                Integer.toString(endpoint.weight()),
+                decision.weight().isPresent()
+                        ? document(application)
+                        : offeredBy(endpoint.member(), application, decided)));
+    }
+
+    private static ValueOrigin document(String application) {
+        return new ValueOrigin.Document("applications/" + application);
+    }
+
+    private ValueOrigin offeredBy(String member, String application, SharedConfig decided) {
+        if (!member.equals(EndpointSpec.STATIC_MEMBER)) {
+            return new ValueOrigin.Announced(member);
+        }
+        return decided.staticBackends().stream()
+                        .anyMatch(backend -> backend.name().equals(application))
+                ? new ValueOrigin.Document("static-backends/" + application)
+                : new ValueOrigin.InFile(
+                        loaded.get().file().map(Object::toString).orElse("static-backends"), 0, 0);
+    }
+
+    private static Reply json(List<EffectiveValue> values) throws IOException {
+        ByteArrayOutputStream buffer = new ByteArrayOutputStream();
+        try (JsonGenerator out = JSON.createGenerator(buffer)) {
+            out.useDefaultPrettyPrinter();
+            out.writeStartObject();
+            out.writeArrayFieldStart("values");
+            for (EffectiveValue value : values) {
+                out.writeStartObject();
+                out.writeStringField("key", value.path());
+                if (value.text().equals(EffectiveValue.NOT_SET)) {
+                    out.writeNullField("value");
+                } else {
+                    out.writeStringField("value", value.text());
+                }
+                out.writeStringField("origin", value.origin().toString());
+                out.writeEndObject();
+            }
+            out.writeEndArray();
+            out.writeEndObject();
+        }
+        return Reply.json(200, buffer.toByteArray());
+    }
+}

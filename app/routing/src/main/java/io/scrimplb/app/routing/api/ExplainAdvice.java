@@ -1,0 +1,110 @@
+package io.scrimplb.app.routing.api;
+
+import io.scrimplb.app.model.schema.Suggestion;
+import io.scrimplb.app.core.config.TimeLimitedReader;
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.proxy.explain.Explanation;
+import io.scrimplb.proxy.explain.HypotheticalRequest;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/** Adds what the proxy does not know to its explanations: misspelt hosts, problems of applications, and DNS. Thread-safe. */
+final class ExplainAdvice {
+    /** Time for the name servers. A slow one must not keep the user waiting. */
+    private static final Duration LOOKUP_LIMIT = Duration.ofSeconds(1);
+
+    /** Lookups at the same time. A name server that does not answer holds a thread for 10 s and more. */
+    private static final int MAX_LOOKUPS = 8;
+
+    private static final int MAX_PROBLEMS = 5;
+
+    private final TimeLimitedReader lookups = new TimeLimitedReader(LOOKUP_LIMIT, MAX_LOOKUPS);
+    private final Supplier<AdminStatus> status;
+    private final Lookup lookup;
+
+    /** Looks up all addresses of a name. */
+    @FunctionalInterface
+    interface Lookup {
+        InetAddress[] all(String host) throws UnknownHostException;
+    }
+
+    ExplainAdvice(Supplier<AdminStatus> status, Lookup lookup) {
+        this.status = status;
+        this.lookup = lookup;
+    }
+
+    /** Full sentences, each with its remedy. */
+    List<String> about(HypotheticalRequest request, Explanation explained) {
+        List<String> advice = new ArrayList<>();
+        AdminStatus now = status.get();
+        Optional<String> application = explained.upstream().map(Explanation.UpstreamStep::application);
+        if (application.isEmpty() && explained.advice().isEmpty()) {
+            similar(request.host(), now.applications()).ifPresent(advice::add);
+        }
+        now.problems().stream()
+                .filter(problem -> application.isPresent()
+                        ? problem.subject().equals(Subject.application(application.get()))
+                                || (!explained.isServed() && mentions(problem, application.get()))
+                        : mentions(problem, request.host()) || mentions(problem, Integer.toString(request.port())))
+                .limit(MAX_PROBLEMS)
+                .forEach(
+                        problem -> advice.add("Known problem of " + problem.object() + ": " + problem.message() + "."));
+        if (hasNoAddress(request.host())) {
+            advice.add(request.host()
+                    + " has no address in DNS, so most clients do not find it. Add a record that leads to the load"
+                    + " balancer.");
+        }
+        return advice;
+    }
+
+    /** Whether one of the words is the name. */
+    private static boolean mentions(Problem problem, String name) {
+        for (String word : (problem.subject().name() + " " + problem.message()).split("[^A-Za-z0-9._*-]+")) {
+            if (word.equalsIgnoreCase(name) || word.equalsIgnoreCase(name + ".")) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static Optional<String> similar(String host, List<ApplicationStatus> applications) {
+        Map<String, String> byHost = new TreeMap<>();
+        for (ApplicationStatus application : applications) {
+            for (String route : application.routes()) {
+                // Such as ":443 blog.example.com/" or ":5432 tcp".
+                String[] parts = route.split("[ /]", 3);
+                if (parts.length > 1 && parts[1].indexOf('.') > 0) {
+                    byHost.putIfAbsent(parts[1], application.name());
+                }
+            }
+        }
+        return Suggestion.closest(host, byHost.keySet())
+                .filter(found -> !found.equalsIgnoreCase(host))
+                .map(found -> "Did you mean " + found + "? " + byHost.get(found) + " is there.");
+    }
+
+    private boolean hasNoAddress(String host) {
+        if (host.matches("[0-9.]+|\\[.*") || host.equals("localhost") || host.endsWith(".localhost")) {
+            return false;
+        }
+        try {
+            return lookups.read(() -> lookup.all(host)).length == 0;
+        } catch (UnknownHostException e) {
+            return true;
+        } catch (IOException e) {
+            // Not known.
+            return false;
+        }
+    }
+}

@@ -1,0 +1,93 @@
+package io.scrimplb.app.routing.api;
+
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.proxy.explain.Explanation;
+import io.scrimplb.proxy.explain.HypotheticalRequest;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+/** {@code /api/v1/explain}: what would happen to a request, and why. Thread-safe. */
+public final class ExplainResource {
+    /** Redirects to follow. One leads to https; more would go in circles. */
+    private static final int MAX_REDIRECTS = 2;
+
+    private final Function<HypotheticalRequest, Explanation> proxy;
+    private final ExplainAdvice advice;
+    private final UnaryOperator<String> withPaths;
+
+    /**
+     * @param proxy explains a request
+     * @param status of this load balancer
+     * @param withPaths replaces addresses in a text by the directories and sockets that are served there
+     */
+    public ExplainResource(
+            Function<HypotheticalRequest, Explanation> proxy,
+            Supplier<AdminStatus> status,
+            UnaryOperator<String> withPaths) {
+        this.proxy = proxy;
+        this.advice = new ExplainAdvice(status, InetAddress::getAllByName);
+        this.withPaths = withPaths;
+    }
+
+    public Resource resource() {
+        return new Resource("GET", "/api/v1/explain", Access.READ, this::answer);
+    }
+
+    private Reply answer(AdminRequest request) throws IOException {
+        Optional<String> url = request.parameter("url");
+        if (url.isEmpty()) {
+            return Reply.text(
+                    400, "the parameter url is missing, such as /api/v1/explain?url=https://blog.example.com/");
+        }
+        List<Explanation> steps = new ArrayList<>();
+        HypotheticalRequest asked;
+        try {
+            asked = HypotheticalRequest.of(
+                    url.get(),
+                    request.parameter("method").orElse("GET"),
+                    request.query().getOrDefault("header", List.of()),
+                    client(request.parameter("client")));
+        } catch (IllegalArgumentException e) {
+            return Reply.text(400, String.valueOf(e.getMessage()));
+        }
+        steps.add(explain(asked));
+        HypotheticalRequest last = asked;
+        for (int i = 0; i < MAX_REDIRECTS; i++) {
+            Optional<String> location = steps.get(i).fate().location();
+            if (location.isEmpty()) {
+                break;
+            }
+            last = HypotheticalRequest.of(location.get(), asked.method(), asked.headers(), asked.client());
+            steps.add(explain(last));
+        }
+        return Reply.json(200, ExplainJson.write(steps, advice.about(last, steps.get(steps.size() - 1)), withPaths));
+    }
+
+    /** One at a time, because it may take some ten milliseconds of computing, and never more than one core from the proxy. */
+    private synchronized Explanation explain(HypotheticalRequest request) {
+        return proxy.apply(request);
+    }
+
+    private static InetAddress client(Optional<String> address) {
+        if (address.isEmpty()) {
+            return InetAddress.getLoopbackAddress();
+        }
+        try {
+            return NetworkTypes.ADDRESS.parse(address.get());
+        } catch (BadValueException bad) {
+            throw new IllegalArgumentException("client " + bad.reason(), bad);
+        }
+    }
+}

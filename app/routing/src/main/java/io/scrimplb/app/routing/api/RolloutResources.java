@@ -1,0 +1,85 @@
+package io.scrimplb.app.routing.api;
+
+import io.scrimplb.app.core.api.ReplicatedReply;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.peers.Replication;
+import io.scrimplb.app.routing.rollout.RolloutAction;
+import io.scrimplb.app.routing.rollout.service.RolloutService;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** What operators can decide about the versions of an application: {@code POST /api/v1/applications/NAME/ACTION?version=…}. Thread-safe. */
+public final class RolloutResources {
+    private static final int WAIT_SECONDS = 10;
+
+    private final RolloutService rollouts;
+    private final JsonTrees json = new JsonTrees();
+
+    private RolloutResources(RolloutService rollouts) {
+        this.rollouts = rollouts;
+    }
+
+    public static List<Resource> of(RolloutService rollouts) {
+        RolloutResources resources = new RolloutResources(rollouts);
+        return Arrays.stream(RolloutAction.values())
+                .map(action -> new Resource(
+                        "POST",
+                        "/api/v1/applications/{name}/" + action.label(),
+                        Access.OPERATE,
+                        request -> resources.decide(action, request)))
+                .toList();
+    }
+
+    private Reply decide(RolloutAction action, AdminRequest request) throws IOException {
+        Optional<String> version = request.parameter("version");
+        String dryRun = request.parameter("dry-run").orElse("false");
+        if (version.isEmpty()
+                || !Set.of("version", "dry-run").containsAll(request.query().keySet())
+                || !Set.of("true", "false").contains(dryRun)) {
+            return Reply.text(400, "name the version, as in ?version=1.4.2; the only other parameter is dry-run=true");
+        }
+        boolean onlyShown = Boolean.parseBoolean(dryRun);
+        try {
+            return reply(rollouts.decide(
+                            request.variable("name"),
+                            action,
+                            version.get(),
+                            "operator " + request.caller().name(),
+                            onlyShown)
+                    .get(WAIT_SECONDS, TimeUnit.SECONDS));
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof RolloutAction.Refused refused) {
+                return Reply.text(409, String.valueOf(refused.getMessage()));
+            }
+            throw new IOException(e);
+        } catch (TimeoutException e) {
+            return Reply.text(504, "no answer in " + WAIT_SECONDS + " s; look at the application before you try again");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return Reply.text(504, "this load balancer is about to stop; look at the application at another one");
+        }
+    }
+
+    private Reply reply(RolloutService.Decided decided) throws IOException {
+        ObjectNode answer = json.createObjectNode();
+        answer.put("message", decided.replication().map(Replication::message).orElse("valid; nothing was changed"));
+        ArrayNode effects = answer.putArray("effects");
+        decided.changes().forEach(change -> effects.add(change.sentence()));
+        return decided.replication().isPresent()
+                ? ReplicatedReply.of(decided.replication().get(), answer)
+                : Reply.json(200, json.writeValueAsBytes(answer));
+    }
+}

@@ -1,0 +1,36 @@
+package io.scrimplb.app.routing.balancer;
+
+import io.scrimplb.proxy.telemetry.AccessLog;
+import io.scrimplb.proxy.telemetry.AccessRecord;
+import io.scrimplb.proxy.telemetry.RequestSeverity;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Stands in for the access log, because the proxy is created before the feature that keeps the log. Thread-safe. */
+public final class AccessLogSlot implements AccessLog {
+    private volatile AccessLog log = AccessLog.OFF;
+
+    void set(AccessLog other) {
+        log = other;
+    }
+
+    @Override
+    public boolean enabled() {
+        return log.enabled();
+    }
+
+    @Override
+    public @Nullable AccessLog receiver(@Nullable String application, RequestSeverity severity, boolean chosen) {
+        return log.receiver(application, severity, chosen);
+    }
+
+    @Override
+    public void write(AccessRecord accessRecord) {
+        log.write(accessRecord);
+    }
+
+    @Override
+    public void retain(Set<String> applications) {
+        log.retain(applications);
+    }
+}

@@ -1,0 +1,556 @@
+package io.scrimplb.app.routing.balancer;
+
+import io.scrimplb.app.core.feature.FeatureOrder;
+import io.scrimplb.app.routing.local.server.DirectoryServers;
+import io.scrimplb.app.routing.status.ClusterEvent;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.SpecProblem;
+import io.scrimplb.proxy.telemetry.AccessLog;
+import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import io.scrimplb.app.routing.api.AnnouncementResources;
+import io.scrimplb.app.core.api.ConfigResources;
+import io.scrimplb.app.core.api.CredentialResources;
+import io.scrimplb.app.routing.api.EffectiveConfigResources;
+import io.scrimplb.app.routing.api.ExplainResource;
+import io.scrimplb.app.core.api.LogLevel;
+import io.scrimplb.app.core.api.ProcessResources;
+import io.scrimplb.app.core.api.ReloadResource;
+import io.scrimplb.app.routing.api.RolloutResources;
+import io.scrimplb.app.routing.api.StatusJson;
+import io.scrimplb.app.core.certificates.CertificateFileWatcher;
+import io.scrimplb.app.core.certificates.CertificateRegistry;
+import io.scrimplb.app.core.certificates.MissingCertificates;
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.Reload;
+import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.core.feature.AdminAddress;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.feature.Features;
+import io.scrimplb.app.core.admin.AdminPorts;
+import io.scrimplb.app.core.admin.AdminSources;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.cluster.ClusterSetup;
+import io.scrimplb.app.core.cluster.CredentialRenewal;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.peers.HybridClock;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.jvm.MemoryPlan;
+import io.scrimplb.app.core.process.state.ClusterMark;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.routing.AwayBackends;
+import io.scrimplb.app.routing.ClosedPathService;
+import io.scrimplb.app.routing.PlacementAnswers;
+import io.scrimplb.app.routing.SavedBackends;
+import io.scrimplb.app.routing.condition.MemberConditions;
+import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.app.routing.health.SharedHealthChecks;
+import io.scrimplb.app.routing.lease.LeaseService;
+import io.scrimplb.app.routing.lease.SavedLeases;
+import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.app.routing.registry.TunnelLabels;
+import io.scrimplb.app.routing.rollout.service.RolloutService;
+import io.scrimplb.app.routing.rollout.service.SavedRollouts;
+import io.scrimplb.app.routing.rollout.service.VersionMeter;
+import io.scrimplb.app.routing.tunnel.TunnelledBackends;
+import io.scrimplb.app.core.store.ConfigStore;
+import io.scrimplb.app.core.store.credentials.AccessControl;
+import io.scrimplb.app.core.store.credentials.CredentialProblems;
+import io.scrimplb.app.core.store.credentials.CredentialStore;
+import io.scrimplb.app.core.store.credentials.TenantDomains;
+import io.scrimplb.app.core.store.embedded.EmbeddedStore;
+import io.scrimplb.membership.Membership;
+import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.ProxyEngine;
+import io.scrimplb.proxy.ProxyOptions;
+import java.net.InetSocketAddress;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What every load balancer has, whichever feature modules the program contains: the cluster, the configuration, the routing and the admin
+ * address. Each {@link FeatureModule} takes what it needs from here and adds its own features, and then {@link #assemble} is called.
+ *
+ * <p>The methods that add or replace something are only for the thread that creates the load balancer. The others are thread-safe.
+ */
+public final class BalancerCore {
+    private final ProxyEngine proxy;
+    private final Peers peers = new Peers();
+    private final Roster roster;
+    private final ClusterIdentity identity;
+    private final ClusterMembership cluster;
+    private final AccessControl access;
+    private final StateDirectory state;
+    private final SavedStates files;
+    private final Metrics metrics;
+    private final Clock clock = Clock.systemUTC();
+    private final CertificateRegistry certificates;
+    private final ListenDefaults listen;
+    private final TunnelLabels labels = new TunnelLabels();
+    private final ActiveConfig config;
+    private final Registry registry;
+    private final ControlLoop control;
+    private final MemberConditions conditions;
+    private final SharedHealthChecks healthChecks;
+    private final LoadBalancerStatus status;
+    private final AdminAddress admin;
+    private final DirectoryServers.Provider directories;
+    private final FeatureContext context = new FeatureContext();
+    private final Routing routing;
+    private final Readiness readiness;
+    private final Feature placements;
+    private final Feature proxyShutdown;
+    private final FeatureOrder opening = new FeatureOrder();
+    private final FeatureOrder starting = new FeatureOrder();
+    private final FeatureOrder leaving = new FeatureOrder();
+    private final FeatureOrder stopping = new FeatureOrder();
+
+    private final List<BalancerExtension> extensions = new CopyOnWriteArrayList<>();
+    private final AccessLogSlot accessLog;
+    private final LocalApplications local;
+    private final Feature stateFiles;
+    private final boolean replacing;
+    private Function<ProxySpec, List<SpecProblem>> specTarget;
+    private @Nullable ConfigStore store;
+
+    /**
+     * Starts nothing.
+     *
+     * @param accessLog the one that {@code proxy} was created with
+     * @param replacing whether another process has handed over its sockets
+     */
+    public BalancerCore(
+            LoadedConfig loaded,
+            ClusterIdentity identity,
+            ListenDefaults listen,
+            ProxyEngine proxy,
+            AccessLogSlot accessLog,
+            DirectoryServers.Provider directories,
+            boolean replacing) {
+        LoadBalancerConfig settings = loaded.config().loadBalancer();
+        ClusterMark mark = ClusterSetup.mark(identity.original());
+        long heapBytes = MemoryPlan.applicationHeapBytes();
+        this.identity = identity;
+        this.listen = listen;
+        this.proxy = proxy;
+        this.accessLog = accessLog;
+        this.directories = directories;
+        this.replacing = replacing;
+        this.specTarget = proxy::apply;
+        this.metrics = context.metrics();
+        this.certificates = new CertificateRegistry(clock);
+        this.state = new StateDirectory(settings.tls().statePath());
+
+        // ---- The cluster
+        this.files = new SavedStates(state, Worker::named);
+        this.roster = new Roster(peers, files, Worker.named("roster"), new HybridClock(clock, System::nanoTime));
+        var credentials = new CredentialStore(peers, roster, files, Worker.named("credentials"), clock);
+        this.cluster = new ClusterMembership(
+                loaded,
+                identity,
+                new CredentialRenewal(identity, Role.LOAD_BALANCER, credentials::learn),
+                peers,
+                roster,
+                metrics,
+                this::moved,
+                () -> proxy.activeExchanges() > 0 ? drainTime() : Duration.ZERO);
+        this.access = new AccessControl(credentials, identity, roster, cluster::joined);
+        this.admin =
+                new AdminAddress(loaded, Role.LOAD_BALANCER, Optional.of(state.path()), access, this::adminSources);
+        proxy.refuseEndpoints(new AdminPorts(admin::address)::contains);
+
+        // ---- Routing
+        this.registry = new Registry(
+                ConfigMapper.of(settings, settings.tls(), listen, Set.of(), SharedConfig.EMPTY),
+                clock,
+                certificates.material(),
+                heapBytes);
+        var savedBackends = new SavedBackends(files, mark, clock);
+        this.conditions = new MemberConditions(proxy.members(), cluster::progress);
+        this.healthChecks = new SharedHealthChecks(proxy.healthChecks(), peers);
+        var gate = new ClientGate(proxy::accept, proxy::expireRoutesAt, Worker.named("gate"), System::nanoTime);
+        var uncovered = new MissingCertificates(certificates, this::ordersCertificates, clock);
+        var updater = new ProxyUpdater(
+                proxy, this::applySpec, extensions, metrics, conditions, uncovered, savedBackends, cluster, gate, labels, listen.open());
+        this.control = new ControlLoop(registry, updater, ControlLoop.Timing.defaults(), clock);
+        conditions.useRollouts(() -> control.status().registry().applications());
+        this.local = new LocalApplications(proxy::hasDialled, true, Optional.of(state.path()), directories);
+        this.config = new ActiveConfig(
+                loaded,
+                listen,
+                control,
+                new CertificateFileWatcher(certificates),
+                local,
+                () -> cluster.ownAddresses(admin.address()));
+        var tunnels = new TunnelledBackends(proxy, control);
+        var credentialProblems = new CredentialProblems(
+                access.directory(), () -> cluster.membership().flatMap(Membership::trust), clock);
+        this.status = new LoadBalancerStatus(
+                certificates,
+                control,
+                proxy,
+                config,
+                listen,
+                this::extensionUsesDefaultPort,
+                credentialProblems::absent,
+                this::readable);
+        var leases = new LeaseService(
+                control,
+                proxy.healthChecks(),
+                new SavedLeases(files, mark, clock),
+                peers,
+                roster,
+                () -> cluster.address().getAddress(),
+                Worker.named("leases"),
+                heapBytes);
+        var revocations = new Revocations(access::admits, control, leases, proxy);
+        var tenantDomains = new TenantDomains(credentials, access.directory(), domains -> {
+            var unused = control.change(changing -> changing.tokenDomains(domains));
+        });
+        credentials.onRevocation(revocations::enforce);
+        identity.onRotation(revocations::enforce);
+        var rollouts = new RolloutService(
+                control,
+                registry.rollouts(),
+                new VersionMeter(proxy, () -> control.status().registry().applications()),
+                peers,
+                roster,
+                new SavedRollouts(files, mark),
+                Worker.named("rollouts"),
+                System::nanoTime);
+        var away = new AwayBackends(control, peers, savedBackends.codec(), Worker.named("away-backends"));
+        var closed = new ClosedPathService(control, registry, peers, roster, files, Worker.named("closed-paths"));
+        var answers = new PlacementAnswers(
+                control, closed, (member, placement) -> cluster.joined().answer(member, placement));
+        this.routing = new Routing(control, proxy, config, certificates, savedBackends, leases, cluster, gate);
+        var delivery = new CertificateDelivery(control, this::certificatesNotReady);
+        certificates.listen(delivery::deliver);
+        this.readiness = routing.readiness(delivery::notReady, context::notReady);
+        if (replacing) {
+            readiness.replacesAnother();
+        }
+
+        // ---- The order of the features
+        this.stateFiles = Feature.of(files);
+        this.placements = Feature.onOpen(to -> to.addListener(answers));
+        this.proxyShutdown = Feature.onClose(proxy::close);
+
+        // The peers and the readiness have to get a view before the routing, which gets it through the tunnels.
+        opening.last(stateFiles, cluster, credentials, access, config, readiness, local, tunnels);
+        opening.last(conditions, healthChecks, leases, away, closed, rollouts, placements, routing, status, credentialProblems);
+        opening.last(Feature.onOpen(to -> {
+            to.addResources(CredentialResources.of(access));
+            revocations.begin(registry);
+            // Before anything of an earlier run is restored.
+            registry.tokenDomains(tenantDomains.follow());
+        }));
+        opening.last(api(rollouts, leases, uncovered), admin);
+
+        // No client is accepted if the admin port or the cluster port is in use.
+        starting.last(admin, cluster, Features.OTHERS);
+        starting.last(Feature.onStart(() -> closed.takeOver(config.policy(), savedBackends)));
+        // The routing opens the ports for clients, with what the others have read.
+        starting.last(routing, Feature.onStart(cluster::publish), readiness);
+
+        // New clients go elsewhere, while the routes still follow the cluster. The routes freeze before the cluster is left, or its backends
+        // would seem to be gone. When the tunnels end, the cluster port is closed, so the backends look for the next process.
+        leaving.last(readiness, Features.OTHERS, cluster, tunnels);
+
+        // The state files close after everything that may still write.
+        stopping.last(readiness, Features.OTHERS, cluster, tunnels, admin, stateFiles);
+        stopping.last(Feature.onClose(proxy.handover()::closeUnused), proxyShutdown, local, Feature.onClose(metrics::close));
+    }
+
+    /** The common resources of the admin API, and the problems of parts that are not features. */
+    private Feature api(RolloutService rollouts, LeaseService leases, MissingCertificates uncovered) {
+        return Feature.onOpen(to -> {
+            to.addResources(new ConfigResources(Objects.requireNonNull(store), config, roster).resources());
+            to.addResources(ProcessResources.of(new LogLevel()));
+            to.addResources(List.of(ReloadResource.of(this::reload)));
+            to.addResources(EffectiveConfigResources.of(
+                    config::loaded, config::shared, () -> control.status().registry()));
+            to.addResources(List.of(new ExplainResource(proxy::explain, status::now, this::readable).resource()));
+            to.addResources(to.afterCatchUp(RolloutResources.of(rollouts)));
+            to.addResources(
+                    new AnnouncementResources(leases, () -> control.status().listeners()).list());
+            to.addProblems(uncovered::problems);
+        });
+    }
+
+    // ---- What modules add
+
+    /** Adds features whose place among the others does not matter. They open before the {@link #routing}. */
+    public void add(Feature... features) {
+        opening.before(routing, features);
+    }
+
+    public void extend(BalancerExtension extension) {
+        extensions.add(extension);
+    }
+
+    /** Replaces the embedded store of the shared configuration. */
+    public void setStore(ConfigStore other) {
+        store = other;
+    }
+
+    /** Sets the receiver of the records of requests. Without one, they are discarded. */
+    public void setAccessLog(AccessLog log) {
+        accessLog.set(log);
+    }
+
+    /** Passes specs to {@code target} instead of the proxy. The target must pass them on, and return the proxy's problems. */
+    public void setSpecTarget(Function<ProxySpec, List<SpecProblem>> target) {
+        specTarget = target;
+    }
+
+    /** Completes the load balancer after all modules have added their features. Call it once. */
+    public Features assemble() {
+        ConfigStore used = store == null ? new EmbeddedStore(state, config, peers, roster) : store;
+        store = used;
+        used.listen(documents -> {
+            config.use(documents);
+            conditions.overrule(config.shared().withHealthCheck());
+            for (BalancerExtension extension : extensions) {
+                extension.documentsChanged(documents);
+            }
+        });
+        opening.after(config, used);
+        stopping.before(stateFiles, used);
+        return new Features(opening.toList(), starting.toList(), leaving.toList(), stopping.toList());
+    }
+
+    // ---- What modules use
+
+    /** The feature of a type, which may be an interface that another module implements. Complete only after {@link #assemble}. */
+    public <T> Optional<T> find(Class<T> type) {
+        return opening.toList().stream().filter(type::isInstance).map(type::cast).findFirst();
+    }
+
+    /** Reports an event for the event log. */
+    public void report(ClusterEvent event) {
+        extensions.forEach(extension -> extension.happened(event));
+    }
+
+    /** Reads the configuration file again, and applies it. Blocks until the proxy uses it. */
+    public Reload reload() {
+        Reload result = config.reload(fresh -> extensions.forEach(extension -> extension.reloaded(fresh)));
+        context.reloaded();
+        return result;
+    }
+
+    /** The settings of the configuration file that are in force. */
+    public LoadBalancerConfig settings() {
+        return config.loaded().config().loadBalancer();
+    }
+
+    /** How long requests in flight may take after a stop. */
+    public Duration drainTime() {
+        return settings().timeouts().drain();
+    }
+
+    /** Whether this load balancer can serve clients. */
+    public boolean isReady() {
+        return readiness.notReady().isEmpty();
+    }
+
+    /** Whether another process has served the clients until now. */
+    public boolean isReplacing() {
+        return replacing;
+    }
+
+    /** What the admin address serves. Complete only after all features have opened. */
+    public AdminSources adminSources() {
+        return new AdminSources(readiness::notReady, metrics::scrape, StatusJson.of(status::now), context.resources());
+    }
+
+    public List<BalancerExtension> extensions() {
+        return List.copyOf(extensions);
+    }
+
+    public ProxyEngine proxy() {
+        return proxy;
+    }
+
+    /** Messages to and from the other load balancers. */
+    public Peers peers() {
+        return peers;
+    }
+
+    public Roster roster() {
+        return roster;
+    }
+
+    public ClusterIdentity identity() {
+        return identity;
+    }
+
+    public ClusterMembership cluster() {
+        return cluster;
+    }
+
+    public AccessControl access() {
+        return access;
+    }
+
+    public StateDirectory state() {
+        return state;
+    }
+
+    /** The files in the state directory. */
+    public SavedStates files() {
+        return files;
+    }
+
+    public Metrics metrics() {
+        return metrics;
+    }
+
+    public Clock clock() {
+        return clock;
+    }
+
+    public CertificateRegistry certificates() {
+        return certificates;
+    }
+
+    public ListenDefaults listen() {
+        return listen;
+    }
+
+    public TunnelLabels labels() {
+        return labels;
+    }
+
+    public ActiveConfig config() {
+        return config;
+    }
+
+    /** Only for the control thread, and for setting up a feature. */
+    public Registry registry() {
+        return registry;
+    }
+
+    public ControlLoop control() {
+        return control;
+    }
+
+    public MemberConditions conditions() {
+        return conditions;
+    }
+
+    public SharedHealthChecks healthChecks() {
+        return healthChecks;
+    }
+
+    public LoadBalancerStatus status() {
+        return status;
+    }
+
+    public AdminAddress admin() {
+        return admin;
+    }
+
+    public DirectoryServers.Provider directories() {
+        return directories;
+    }
+
+    public FeatureContext context() {
+        return context;
+    }
+
+    /** The feature that opens the ports for clients. It has a place in the orders of opening and starting. */
+    public Routing routing() {
+        return routing;
+    }
+
+    /** It has a place in all orders. */
+    public Readiness readiness() {
+        return readiness;
+    }
+
+    /** The feature that answers announcements. It has a place in the order of opening. */
+    public Feature placements() {
+        return placements;
+    }
+
+    /** The feature that closes the proxy. It has a place in the order of stopping. */
+    public Feature proxyShutdown() {
+        return proxyShutdown;
+    }
+
+    /** All features. Problems are listed in this order, and cluster events arrive in it. */
+    public FeatureOrder opening() {
+        return opening;
+    }
+
+    /** The features whose place matters at the start. The others take the place of {@link Features#OTHERS}. */
+    public FeatureOrder starting() {
+        return starting;
+    }
+
+    /** As {@link #starting}, for {@link Feature#leave}. */
+    public FeatureOrder leaving() {
+        return leaving;
+    }
+
+    /** As {@link #starting}, for {@link Feature#release} and {@link Feature#close}. */
+    public FeatureOrder stopping() {
+        return stopping;
+    }
+
+    private List<SpecProblem> applySpec(ProxySpec spec) {
+        return specTarget.apply(spec);
+    }
+
+    private boolean ordersCertificates() {
+        return config.tls().acme().isPresent();
+    }
+
+    private List<String> certificatesNotReady() {
+        List<String> reasons = new ArrayList<>();
+        for (BalancerExtension extension : extensions) {
+            reasons.addAll(extension.certificatesNotReady());
+        }
+        return reasons;
+    }
+
+    private boolean extensionUsesDefaultPort() {
+        return extensions.stream().anyMatch(BalancerExtension::usesDefaultPort);
+    }
+
+    /** Replaces the addresses in a text that mean nothing to people. */
+    private String readable(String text) {
+        String shown = local.withPaths(text);
+        for (BalancerExtension extension : extensions) {
+            shown = extension.readable(shown);
+        }
+        return labels.inText(shown);
+    }
+
+    /** Backends must not announce the new address of this member. */
+    private void moved() {
+        config.updatePolicy();
+        extensions.forEach(BalancerExtension::moved);
+    }
+}

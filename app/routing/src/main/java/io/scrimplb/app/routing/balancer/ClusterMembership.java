@@ -1,0 +1,313 @@
+package io.scrimplb.app.routing.balancer;
+
+import io.scrimplb.app.routing.status.SeedStatus;
+
+import io.scrimplb.app.core.config.ClusterConfig;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.cluster.BrokenLinks;
+import io.scrimplb.app.core.cluster.ClusterAddress;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.cluster.ClusterSetup;
+import io.scrimplb.app.core.cluster.CredentialRenewal;
+import io.scrimplb.app.core.cluster.KnownSeeds;
+import io.scrimplb.app.core.cluster.MovingMembership;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.membership.DrainProgress;
+import io.scrimplb.membership.Membership;
+import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.Role;
+import io.scrimplb.seed.Seed;
+import io.scrimplb.seed.SeedProvider;
+import io.scrimplb.seed.SeedPublisher;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How a load balancer takes part in its cluster: its membership, and its address in the seed source. Before {@link #start},
+ * messages to others are dropped. Thread-safe.
+ */
+public final class ClusterMembership implements Feature {
+    private static final Duration FINDING_OTHERS = Duration.ofSeconds(20);
+
+    private final LoadedConfig loaded;
+    private final ClusterIdentity identity;
+    private final CredentialRenewal renewal;
+    private final Peers peers;
+    private final Roster roster;
+    private final Metrics metrics;
+    private final Runnable moved;
+    private final Supplier<Duration> inFlight;
+    private MembershipEvents events = new MembershipEvents() {};
+    private final long createdNanos = System.nanoTime();
+    private volatile boolean wasWithOthers;
+    private volatile boolean wasOnlyBalancer;
+    private volatile @Nullable SeedProvider seeds;
+    private volatile @Nullable Membership membership;
+    private volatile @Nullable ClusterAddress bound;
+    private volatile Optional<SeedPublication> publication = Optional.empty();
+
+    /**
+     * @param moved runs when this member has got another address
+     * @param inFlight how long the present requests may take after a stop
+     */
+    ClusterMembership(
+            LoadedConfig loaded,
+            ClusterIdentity identity,
+            CredentialRenewal renewal,
+            Peers peers,
+            Roster roster,
+            Metrics metrics,
+            Runnable moved,
+            Supplier<Duration> inFlight) {
+        this.inFlight = inFlight;
+        this.loaded = loaded;
+        this.identity = identity;
+        this.renewal = renewal;
+        this.peers = peers;
+        this.roster = roster;
+        this.metrics = metrics;
+        this.moved = moved;
+    }
+
+    @Override
+    public void open(FeatureContext context) throws StartException {
+        SeedProvider configured = ClusterSetup.seedProvider(loaded.config().seedSource());
+        seeds = identity.remembersLoadBalancers() ? new KnownSeeds(configured, this::remembered) : configured;
+        context.addProblems(identity::problems);
+        context.addProblems(this::problems);
+        roster.missesSeed(() -> membership().flatMap(Membership::whyIsolated).isPresent());
+        roster.open();
+        context.addCatchUpCheck(() ->
+                roster.knowsClocks() ? List.of() : List.of("the other load balancers have not sent their clocks yet"));
+        context.addListener(peers);
+        peers.watch(
+                Runnable::run,
+                view -> wasWithOthers = wasWithOthers || !view.others().isEmpty());
+        context.addProblems(new BrokenLinks(this::membership));
+        events = context.listeners();
+        ClusterMetrics.members(metrics, this::count);
+    }
+
+    /** Opens the cluster port, and joins in the background. */
+    @Override
+    public void start() throws StartException {
+        ClusterAddress place = ClusterAddress.of(loaded, Role.LOAD_BALANCER);
+        // If it moves during the start, the first policy follows anyway.
+        Membership joined = MovingMembership.join(
+                loaded.config(),
+                identity,
+                place,
+                provider(),
+                events,
+                () -> membership().ifPresent(started -> moved.run()));
+        membership = joined;
+        bound = place;
+        peers.connect(joined);
+        ClusterMetrics.messages(metrics, joined::stats);
+        InetSocketAddress local = place.bound(joined.view().self().address());
+        String host =
+                place.bind().isAnyLocalAddress() ? "127.0.0.1" : place.bind().getHostAddress();
+        identity.started(new Seed(host, local.getPort(), null));
+        renewal.start(joined);
+    }
+
+    private List<Problem> problems() {
+        List<Problem> found = new ArrayList<>();
+        ClusterAddress place = bound;
+
+        if (place != null
+                && !loaded.config().cluster().secured()
+                && !(place.bind().isLoopbackAddress() && address().getAddress().isLoopbackAddress())) {
+            found.add(new Problem(
+                            new Subject(
+                                    "cluster-secret", loaded.config().cluster().name()),
+                            ClusterConfig.OPEN_WARNING + ", and restart them")
+                    .error()
+                    .called("open", "Anybody can join the cluster"));
+        }
+        published()
+                .flatMap(SeedPublisher.Status::lastError)
+                .ifPresent(error -> found.add(new Problem(
+                                "seeds",
+                                error
+                                        + "; new members may not find this load balancer: correct provider-config, or let it write there")
+                        .warning()
+                        .called("unpublished", "")));
+        // After a start, it takes a moment to find the others.
+        if (System.nanoTime() - createdNanos > FINDING_OTHERS.toNanos() || wasWithOthers) {
+            for (String name : roster.lost()) {
+                found.add(new Problem(
+                                new Subject("load balancer", name),
+                                "it has left the cluster without saying goodbye: start it again, or mend the network; if it is gone for good, send DELETE to /api/v1/load-balancers/"
+                                        + name.replaceFirst(".* \\((.*)\\)", "$1"))
+                        .called(Problem.AWAY, "The load balancer " + name + " is gone"));
+            }
+        }
+        return found;
+    }
+
+    private List<Seed> remembered() {
+        return Stream.concat(
+                        identity.addresses().stream(),
+                        roster.otherAddresses().stream().map(address -> Seed.parse(address, Seed.DEFAULT_PORT)))
+                .toList();
+    }
+
+    /** Publishes this member's address as soon as it has joined. A load balancer that found no cluster must not be found. */
+    void publish() throws StartException {
+        publication = Optional.of(SeedPublication.of(loaded, provider(), this::address, metrics));
+        joined().whenJoined(() -> publication.ifPresent(SeedPublication::start));
+    }
+
+    /** @throws IllegalStateException before {@link #open} */
+    public SeedProvider provider() {
+        SeedProvider provider = seeds;
+        if (provider == null) {
+            throw new IllegalStateException("the seed source is not open");
+        }
+        return provider;
+    }
+
+    /** How publishing the address goes. Empty before, and if the seed source is read-only. */
+    public Optional<SeedPublisher.Status> published() {
+        return publication.flatMap(SeedPublication::status);
+    }
+
+    /** @throws IllegalStateException before {@link #start} */
+    public Membership joined() {
+        Membership joined = membership;
+        if (joined == null) {
+            throw new IllegalStateException("not in a cluster");
+        }
+        return joined;
+    }
+
+    /** Empty before {@link #start}. */
+    public Optional<Membership> membership() {
+        return Optional.ofNullable(membership);
+    }
+
+    /** This member's address in the cluster. */
+    public InetSocketAddress address() {
+        return joined().view().self().address();
+    }
+
+    /** Addresses that backends must not announce: those of the cluster port (used by others, and bound), and the admin address. */
+    Set<InetSocketAddress> ownAddresses(Optional<InetSocketAddress> admin) {
+        Set<InetSocketAddress> own = new HashSet<>();
+        admin.ifPresent(own::add);
+        if (membership().isPresent()) {
+            InetSocketAddress reached = address();
+            ClusterAddress place = bound;
+            own.add(reached);
+            own.add(place == null ? reached : place.bound(reached));
+        }
+        return own;
+    }
+
+    /** Whether this member looks for a cluster and has found none. */
+    boolean isSearching() {
+        return membership().filter(joined -> !joined.joined()).isPresent();
+    }
+
+    /** Number of members with a role; 0 before the first view. */
+    int count(Role role) {
+        return membership().map(joined -> joined.view().count(role)).orElse(0);
+    }
+
+    void report(String backendId, List<String> problems) {
+        membership().ifPresent(joined -> joined.report(backendId, problems));
+    }
+
+    /** Tells a backend what is in flight to it, and which load balancers cannot say that. */
+    void progress(String backendId, DrainProgress progress) {
+        membership().ifPresent(joined -> joined.progress(backendId, progress.with(roster.unaccounted())));
+    }
+
+    /** Ids of the members that this one reaches only through another load balancer. */
+    Set<String> behindBrokenLinks() {
+        return membership().stream()
+                .flatMap(joined -> joined.brokenLinks().stream())
+                .filter(link -> link.relay() == Role.LOAD_BALANCER)
+                .map(link -> link.member().id())
+                .collect(Collectors.toSet());
+    }
+
+    /** Whether it has been in a cluster with other load balancers. */
+    boolean knowsOthers() {
+        return roster.present().size() > 1 || !roster.away().isEmpty();
+    }
+
+    /** Whether it has lost all other load balancers, and they have not said that they stop. */
+    boolean hasLostAllOthers() {
+        return roster.present().size() <= 1 && !roster.unreachable().isEmpty();
+    }
+
+    /** The seed source and the address there; empty before {@link #open}. */
+    public Optional<SeedStatus> seedStatus() {
+        Optional<SeedPublisher.Status> published = published();
+        return Optional.ofNullable(seeds)
+                .map(source -> new SeedStatus(
+                        source.type(),
+                        source.location(),
+                        published.flatMap(SeedPublisher.Status::lastSuccess),
+                        published.flatMap(SeedPublisher.Status::lastError)));
+    }
+
+    /** The threads that this member needs to stay in the cluster. The map may be extended. */
+    public Map<String, Executor> threads() {
+        return ClusterSetup.threads(membership);
+    }
+
+    /** Whether there was no other load balancer at {@link #leave}. */
+    public boolean wasOnlyBalancer() {
+        return wasOnlyBalancer;
+    }
+
+    /** Removes the address from the seed source, so that nobody joins here any more, and leaves the cluster. */
+    @Override
+    public void leave() {
+        renewal.close();
+        roster.leave(inFlight.get());
+        publication.ifPresent(SeedPublication::withdraw);
+        wasOnlyBalancer = count(Role.LOAD_BALANCER) <= 1;
+        membership().ifPresent(Membership::close);
+    }
+
+    @Override
+    public void release() {
+        roster.release();
+        close();
+    }
+
+    /** Leaves the cluster and closes the seed source. Idempotent. */
+    @Override
+    public void close() {
+        renewal.close();
+        roster.close();
+        publication.ifPresent(SeedPublication::close);
+        membership().ifPresent(Membership::close);
+        SeedProvider provider = seeds;
+        if (provider != null) {
+            provider.close();
+        }
+    }
+}

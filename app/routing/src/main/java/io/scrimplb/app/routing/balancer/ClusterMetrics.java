@@ -1,0 +1,54 @@
+package io.scrimplb.app.routing.balancer;
+
+import io.scrimplb.app.core.metrics.AppMetrics;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.routing.registry.MemberEvent;
+import io.scrimplb.membership.MembershipStats;
+import io.scrimplb.membership.Role;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+
+/** The meters of the cluster, which load balancers and backends share. Sources are asked at each scrape, on any thread. */
+public final class ClusterMetrics {
+    private ClusterMetrics() {}
+
+    /** Adds the number of members by role. */
+    public static void members(Metrics metrics, ToIntFunction<Role> count) {
+        for (Role role : Role.values()) {
+            metrics.gauge(AppMetrics.MEMBERS, () -> count.applyAsInt(role), "role", label(role));
+            // Otherwise, Prometheus does not see the first change of each kind as an increase.
+            for (MemberEvent event : MemberEvent.values()) {
+                addChanges(metrics, role, event, 0);
+            }
+        }
+    }
+
+    /** Counts a change of a member. Ignores events without a metric. */
+    public static void memberChanged(Metrics metrics, Role role, MemberEvent event) {
+        addChanges(metrics, role, event, 1);
+    }
+
+    private static void addChanges(Metrics metrics, Role role, MemberEvent event, int count) {
+        event.metricLabel()
+                .ifPresent(label -> metrics.counter(AppMetrics.MEMBER_CHANGES, "role", label(role), "event", label)
+                        .add(count));
+    }
+
+    /** Adds the numbers of refused and dropped messages between members. */
+    public static void messages(Metrics metrics, Supplier<MembershipStats> stats) {
+        metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().ignoredMessages(), "reason", "ignored");
+        metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().hostileMessages(), "reason", "hostile");
+        metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().refusedFrames(), "reason", "frame");
+        metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().refusedApplications(), "reason", "application");
+        metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().refusedConnections(), "reason", "connection");
+        metrics.counter(AppMetrics.MESSAGES_DROPPED, () -> stats.get().overflowedMessages(), "direction", "in");
+        metrics.counter(AppMetrics.MESSAGES_DROPPED, () -> stats.get().unsentMessages(), "direction", "out");
+    }
+
+    private static String label(Role role) {
+        return switch (role) {
+            case LOAD_BALANCER -> "load-balancer";
+            case BACKEND -> "backend";
+        };
+    }
+}

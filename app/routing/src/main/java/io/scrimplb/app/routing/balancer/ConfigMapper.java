@@ -1,0 +1,90 @@
+package io.scrimplb.app.routing.balancer;
+
+import io.scrimplb.app.core.config.RoutingHints;
+import java.util.Optional;
+import io.scrimplb.app.core.certificates.CertificateFile;
+import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.core.config.TlsConfig;
+import io.scrimplb.app.routing.registry.ApplicationNames;
+import io.scrimplb.app.routing.registry.ClaimPolicy;
+import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
+import io.scrimplb.app.routing.registry.RegistryPolicy;
+import io.scrimplb.membership.AddressRange;
+import java.net.InetSocketAddress;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
+
+/** Translates the configuration into the settings of other packages. */
+final class ConfigMapper {
+
+    private ConfigMapper() {}
+
+    /**
+     * @param started TLS configuration at the start; its key {@code acme} cannot change without a restart
+     * @param own addresses of this load balancer that members must not announce
+     * @param shared what operators changed at the admin address
+     */
+    static RegistryPolicy of(
+            LoadBalancerConfig config,
+            TlsConfig started,
+            ListenDefaults listen,
+            Set<InetSocketAddress> own,
+            SharedConfig shared) {
+        TlsConfig tls = config.tls().withAcmeOf(started).with(shared);
+        Map<String, Set<String>> scaled = new HashMap<>();
+        Optional<InetSocketAddress> nameServer = Optional.empty();
+        for (RoutingHints hints : config.sections(RoutingHints.class)) {
+            scaled.putAll(hints.scaledApplications());
+            nameServer = nameServer.or(hints::nameServer);
+        }
+        ClaimPolicy claims = new ClaimPolicy(
+                config.allowedListenPorts(),
+                config.allowedDomains(),
+                defaultPort(tls, listen),
+                config.defaults().with(shared),
+                tls(tls, listen),
+                new ApplicationNames(shared.owners(), scaled),
+                config.console().flatMap(ConsoleConfig::domain));
+        RegistryPolicy.Forwarding forwarding = new RegistryPolicy.Forwarding(
+                listen.address(),
+                config.limits().toSpec(),
+                config.timeouts().toSpec(),
+                config.trustedProxies().stream().map(AddressRange::toString).toList(),
+                config.identityProxies().stream().map(AddressRange::toString).toList(),
+                config.timeouts().tenantMaximum(),
+                config.logins(),
+                nameServer);
+        return new RegistryPolicy(claims, RegistryPolicy.Retention.defaults(), forwarding, own, shared);
+    }
+
+    /** Port of the listener that is always open. */
+    static int defaultPort(TlsConfig tls, ListenDefaults listen) {
+        return tls.on() ? listen.httpsPort() : listen.port();
+    }
+
+    private static ListenerTlsPolicy tls(TlsConfig tls, ListenDefaults listen) {
+        return new ListenerTlsPolicy(
+                tls.on(),
+                Set.copyOf(tls.plainPorts()),
+                switch (tls.redirect().way()) {
+                    case OFF -> OptionalInt.empty();
+                    case DEFAULT -> OptionalInt.of(listen.port());
+                    case PORT -> OptionalInt.of(tls.redirect().port());
+                },
+                listen.httpsPort(),
+                tls.http2(),
+                tls.http3());
+    }
+
+    /** Certificate files, in order of priority. */
+    static List<CertificateFile> files(LoadBalancerConfig config) {
+        return config.tls().certificates().stream()
+                .map(certificate -> new CertificateFile(certificate.chain(), certificate.key()))
+                .toList();
+    }
+}

@@ -1,0 +1,131 @@
+package io.scrimplb.app.routing.balancer;
+
+import io.scrimplb.app.model.application.Effects;
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.core.config.StaticBackendConfig;
+import io.scrimplb.app.core.process.Difference;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.control.ChangeEffects;
+import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.app.routing.registry.RegistryPolicy;
+import io.scrimplb.app.routing.registry.RegistryStatus;
+import io.scrimplb.app.routing.registry.StaticApplication;
+import io.scrimplb.app.core.store.StoreException;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import java.net.URI;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Tells what a change of the documents would do. One that can move a route or a filter is tried on a copy of the registry. Blocks. */
+record DocumentPreview(LoadBalancerConfig file, ControlLoop control) {
+    /** Only a load balancer that stops takes so long for the copy. */
+    private static final long WAIT_SECONDS = 15;
+
+    /** New problems of applications that are named. */
+    private static final int MAX_PROBLEMS = 10;
+
+    /** What the registry gets from the file and one state of the documents. */
+    record Side(RegistryPolicy policy, List<StaticApplication> applications) {
+        void applyTo(Registry registry) {
+            registry.policy(policy);
+            registry.staticApplications(applications);
+        }
+    }
+
+    Effects of(Side before, Side after) throws StoreException {
+        SharedConfig old = before.policy().shared();
+        SharedConfig next = after.policy().shared();
+        RegistryStatus known = control.status().registry();
+        Effects effects = new ChangeEffects(file.defaults(), file.logins(), known)
+                .of(old, next)
+                .and(certificates(old, next));
+        if (before.policy().claims().equals(after.policy().claims())
+                && old.staticBackends().equals(next.staticBackends())) {
+            return effects;
+        }
+        return effects.and(namesakes(old, next, known)).and(tried(before, after));
+    }
+
+    private Effects tried(Side before, Side after) throws StoreException {
+        Registry trial = copy();
+        // The registry may not have the last change yet.
+        before.applyTo(trial);
+        Set<String> problems = problems(trial).collect(Collectors.toSet());
+        Set<String> changed = after.policy()
+                .shared()
+                .staticBackendsSince(before.policy().shared())
+                .keys(StaticBackendConfig::name);
+        Effects routes = trial.effectsOf(changed, after::applyTo);
+        List<String> added =
+                problems(trial).filter(line -> !problems.contains(line)).toList();
+        return routes.and(new Effects(List.of(), Effects.limited(added, MAX_PROBLEMS), false));
+    }
+
+    private static Stream<String> problems(Registry registry) {
+        return registry.problems().stream()
+                .filter(problem -> problem.subject().kind().equals(Subject.APPLICATION))
+                .map(problem -> problem.subject().name() + ": " + problem.message());
+    }
+
+    private Registry copy() throws StoreException {
+        try {
+            return control.ask(Registry::copy).get(WAIT_SECONDS, TimeUnit.SECONDS);
+        } catch (ExecutionException e) {
+            throw new IllegalStateException("the registry cannot be copied", e);
+        } catch (TimeoutException e) {
+            throw new StoreException(
+                    StoreException.Kind.UNAVAILABLE,
+                    "this load balancer is busy or about to stop; try again, or ask another one");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new StoreException(
+                    StoreException.Kind.CLOSED, "this load balancer is about to stop; ask another one");
+        }
+    }
+
+    /** A new static backend with the name of a live application takes its place, or a share of its requests. */
+    private Effects namesakes(SharedConfig old, SharedConfig next, RegistryStatus known) {
+        Difference<StaticBackendConfig> changed = next.staticBackendsSince(old);
+        Set<String> added =
+                changed.added().stream().map(StaticBackendConfig::name).collect(Collectors.toCollection(HashSet::new));
+        changed.removed().forEach(backend -> added.remove(backend.name()));
+        List<String> lines = Stream.concat(
+                        file.staticBackends().stream()
+                                .filter(backend -> added.contains(backend.name()))
+                                .map(backend -> backend.name()
+                                        + " is in the configuration file already, and this document replaces it"),
+                        known.applications().stream()
+                                .filter(one -> added.contains(one.name()))
+                                .filter(one -> one.endpoints().stream()
+                                        .anyMatch(endpoint -> !endpoint.member().equals(EndpointSpec.STATIC_MEMBER)))
+                                .map(
+                                        one -> one.name()
+                                                + " exists already, and this document gets requests of it and decides its settings"))
+                .toList();
+        return new Effects(lines, List.of(), !lines.isEmpty());
+    }
+
+    private Effects certificates(SharedConfig old, SharedConfig next) {
+        if (old.acmeEmail().equals(next.acmeEmail())) {
+            return Effects.NONE;
+        }
+        return file.tls()
+                .with(next)
+                .acme()
+                .map(acme -> new Effects(
+                        List.of(),
+                        List.of("certificates are ordered for " + acme.email() + " at "
+                                + acme.directory().map(URI::getHost).orElse("Let's Encrypt")),
+                        false))
+                .orElseGet(
+                        () -> new Effects(List.of("certificates are no longer ordered or renewed"), List.of(), false));
+    }
+}

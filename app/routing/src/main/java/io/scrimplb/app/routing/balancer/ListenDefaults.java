@@ -1,0 +1,106 @@
+package io.scrimplb.app.routing.balancer;
+
+import io.scrimplb.app.core.config.TlsConfig;
+import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Default addresses and ports of a load balancer.
+ *
+ * @param address address of all listeners
+ * @param port HTTP port. Without certificates it is always open, and the port of applications that name none; with
+ *     certificates it redirects to https
+ * @param httpsPort the same for TLS if there are certificates
+ * @param open false if no port is opened for clients
+ * @param obstacles why these are not the standard ports, and what helps; empty if they are, or were chosen
+ */
+public record ListenDefaults(InetAddress address, int port, int httpsPort, boolean open, String obstacles) {
+    private static final Logger log = LoggerFactory.getLogger(ListenDefaults.class);
+
+    private static final int HTTP_PORT = 80;
+    private static final int UNPRIVILEGED_HTTP_PORT = 8080;
+    private static final int UNPRIVILEGED_HTTPS_PORT = 8443;
+
+    /** For a load balancer that serves clients. */
+    public ListenDefaults(InetAddress address, int port, int httpsPort) {
+        this(address, port, httpsPort, true);
+    }
+
+    /** With ports that somebody has chosen. */
+    public ListenDefaults(InetAddress address, int port, int httpsPort, boolean open) {
+        this(address, port, httpsPort, open, "");
+    }
+
+    /** For {@code scrimp orchestrator}. The ports only tell which applications would share one. */
+    public static ListenDefaults closed() {
+        return new ListenDefaults(InetAddress.getLoopbackAddress(), HTTP_PORT, ListenerTlsPolicy.HTTPS_PORT, false);
+    }
+
+    /**
+     * All addresses, with ports 80 and 443. Uses 8080 or 8443 and logs a warning if one of them is not available.
+     *
+     * @param inherited ports at which this process listens already
+     */
+    public static ListenDefaults ofThisMachine(TlsConfig tls, Set<Integer> inherited) {
+        InetAddress everywhere = wildcard();
+        List<String> obstacles = new ArrayList<>();
+        boolean usesHttp = !tls.on() || tls.redirect().way() == TlsConfig.Redirect.Way.DEFAULT;
+        int http = inherited.contains(HTTP_PORT)
+                ? HTTP_PORT
+                : port(everywhere, HTTP_PORT, UNPRIVILEGED_HTTP_PORT, usesHttp, obstacles);
+        int https = inherited.contains(ListenerTlsPolicy.HTTPS_PORT)
+                ? ListenerTlsPolicy.HTTPS_PORT
+                : port(everywhere, ListenerTlsPolicy.HTTPS_PORT, UNPRIVILEGED_HTTPS_PORT, tls.on(), obstacles);
+        if (obstacles.isEmpty()) {
+            return new ListenDefaults(everywhere, http, https);
+        }
+        String why = String.join(", ", obstacles) + ": the default listen port is " + (tls.on() ? https : http)
+                + (tls.on() && usesHttp ? ", and " + http + " redirects to it" : "")
+                + ". To use the standard ports, free those that are in use, allow those that are not permitted (run as root, or 'sysctl net.ipv4.ip_unprivileged_port_start=80'), and start again";
+        log.warn("{}", why);
+        return new ListenDefaults(
+                everywhere, http, https, true, why + "; to keep another port, give the applications a listen-port");
+    }
+
+    private static int port(InetAddress address, int usual, int instead, boolean wanted, List<String> obstacles) {
+        String obstacle = obstacle(address, usual);
+        if (obstacle != null && wanted) {
+            obstacles.add("port " + usual + " cannot be bound (" + obstacle + ")");
+        }
+        return obstacle == null ? usual : instead;
+    }
+
+    /** Why a port cannot be bound; null if it can. */
+    static @Nullable String obstacle(InetAddress address, int port) {
+        try (ServerSocket probe = new ServerSocket()) {
+            probe.setReuseAddress(true);
+            probe.bind(new InetSocketAddress(address, port));
+            return null;
+        } catch (IOException e) {
+            return String.valueOf(e.getMessage());
+        }
+    }
+
+    /** All addresses of IPv6 and IPv4, or of IPv4 if the machine has no IPv6. */
+    private static InetAddress wildcard() {
+        try {
+            InetAddress any = InetAddress.getByName("::");
+            if (obstacle(any, 0) == null) {
+                return any;
+            }
+            return InetAddress.getByName("0.0.0.0");
+        } catch (UnknownHostException e) {
+            throw new IllegalStateException("an IP address needs no name server", e);
+        }
+    }
+}

@@ -1,0 +1,147 @@
+package io.scrimplb.app.routing.balancer;
+
+import java.util.function.BooleanSupplier;
+import io.scrimplb.app.core.certificates.CertificateRegistry;
+import io.scrimplb.app.core.certificates.CertificateStatus;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.traffic.HighErrorRate;
+import io.scrimplb.app.routing.problems.ProblemMonitor;
+import io.scrimplb.app.routing.problems.ReportedProblems;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.app.routing.control.ControlStatus;
+import io.scrimplb.app.routing.control.ListenerStatus;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.proxy.ProxyEngine;
+import io.scrimplb.proxy.telemetry.ListenerCounters;
+import io.scrimplb.proxy.telemetry.UpstreamCondition;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+
+/** The status that a load balancer's admin address shows. Thread-safe. */
+public final class LoadBalancerStatus implements Feature {
+    private final long startNanos = System.nanoTime();
+    private final CertificateRegistry certificates;
+    private final ControlLoop control;
+    private final ProxyEngine proxy;
+    private final ActiveConfig config;
+    private final ListenDefaults listen;
+    private final BooleanSupplier ownUsesDefaultPort;
+    private final Supplier<Set<String>> absent;
+    private final boolean secured;
+    private final ReportedProblems reported = new ReportedProblems();
+    private final ProblemMonitor problems;
+    private volatile Supplier<List<Problem>> listed = List::of;
+    private volatile int problemsHash;
+
+    /**
+     * @param ownUsesDefaultPort whether an application of this machine names no listen port
+     * @param absent see {@link ProblemMonitor.State}
+     * @param readable replaces the addresses in a text that mean nothing to people
+     */
+    LoadBalancerStatus(
+            CertificateRegistry certificates,
+            ControlLoop control,
+            ProxyEngine proxy,
+            ActiveConfig config,
+            ListenDefaults listen,
+            BooleanSupplier ownUsesDefaultPort,
+            Supplier<Set<String>> absent,
+            UnaryOperator<String> readable) {
+        this.certificates = certificates;
+        this.control = control;
+        this.proxy = proxy;
+        this.config = config;
+        this.listen = listen;
+        this.ownUsesDefaultPort = ownUsesDefaultPort;
+        this.absent = absent;
+        this.secured = config.loaded().config().cluster().secured();
+        this.problems = new ProblemMonitor(reported, new HighErrorRate(proxy.traffic()), readable);
+    }
+
+    @Override
+    public void open(FeatureContext context) {
+        listed = context::problems;
+        context.addListener(reported);
+        context.addCheck(problems::check);
+        context.addProblems(() -> EndpointProblems.surplus(proxy));
+        context.addProblems(() -> listen.obstacles().isEmpty() || !usesDefaultPort()
+                ? List.of()
+                : List.of(new Problem("standard ports", listen.obstacles())));
+    }
+
+    private boolean usesDefaultPort() {
+        return reported.usesDefaultPort()
+                || config.usesDefaultPort()
+                || ownUsesDefaultPort.getAsBoolean();
+    }
+
+    /** One at a time, so that the list of problems never goes back to an earlier state. */
+    public synchronized AdminStatus now() {
+        ControlStatus routed = control.status();
+        Map<String, UpstreamCondition> conditions = new HashMap<>();
+        proxy.traffic().conditions().forEach(condition -> conditions.put(condition.application(), condition));
+        List<ApplicationStatus> applications = routed.registry().applications().stream()
+                .map(application -> {
+                    UpstreamCondition condition = conditions.get(application.name());
+                    return condition == null ? application : application.with(condition);
+                })
+                .toList();
+        List<CertificateStatus> served = certificates.status();
+        ProblemMonitor.Result judged = problems.judge(
+                new ProblemMonitor.State(
+                        routed.registry().members(),
+                        applications,
+                        served,
+                        EndpointProblems.causes(proxy),
+                        listed.get(),
+                        config.shared(),
+                        absent.get()),
+                Instant.now());
+        problemsHash = judged.problems().hashCode();
+        return new AdminStatus(
+                Version.current(),
+                "lb",
+                Duration.ofNanos(System.nanoTime() - startNanos),
+                secured,
+                routed.revision(),
+                routed.registry().members(),
+                judged.applications(),
+                withHttp3(routed.listeners()),
+                served,
+                judged.problems());
+    }
+
+    /** A UDP port that HTTP/3 has not got is among the problems instead. */
+    private List<ListenerStatus> withHttp3(List<ListenerStatus> listeners) {
+        List<ListenerStatus> all = new ArrayList<>();
+        for (ListenerStatus listener : listeners) {
+            all.add(listener);
+            if (proxy.boundListeners().containsKey(listener.name() + "/http3")) {
+                all.add(new ListenerStatus(listener.name() + "/udp", listener.address(), ListenerStatus.HTTP3, true));
+            }
+        }
+        return all;
+    }
+
+    /** A cheap number that changes when the status has changed or may have: with the routes, the problems that were found, and each request. */
+    public long activity() {
+        long sum = System.identityHashCode(control.status()) + (long) problemsHash;
+        for (ListenerCounters listener : proxy.traffic().listeners()) {
+            sum += listener.bytesIn() + listener.bytesOut() + listener.connections();
+        }
+        return sum;
+    }
+}

@@ -1,0 +1,113 @@
+package io.scrimplb.app.routing.balancer;
+
+import java.util.function.Function;
+import io.scrimplb.app.core.certificates.MissingCertificates;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.process.jvm.MemoryPlan;
+import io.scrimplb.app.routing.SavedBackends;
+import io.scrimplb.app.routing.condition.MemberConditions;
+import io.scrimplb.app.routing.control.ControlOutput;
+import io.scrimplb.app.routing.registry.MemberChange;
+import io.scrimplb.app.routing.registry.SavedBackend;
+import io.scrimplb.app.routing.registry.TunnelLabels;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.ProxyEngine;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.SpecProblem;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes the results of the control loop on to the proxy and to everything else that depends on them.
+ *
+ * @param target applies a spec to the proxy, and returns the problems
+ * @param listens false if the proxy only checks the endpoints
+ */
+record ProxyUpdater(
+        ProxyEngine proxy,
+        Function<ProxySpec, List<SpecProblem>> target,
+        List<BalancerExtension> extensions,
+        Metrics metrics,
+        MemberConditions conditions,
+        MissingCertificates missingCertificates,
+        SavedBackends savedBackends,
+        ClusterMembership cluster,
+        ClientGate gate,
+        TunnelLabels labels,
+        boolean listens)
+        implements ControlOutput {
+    /** Timeout for checking an endpoint of an away backend. Enough for a lost packet, which is sent again after 1 s. */
+    private static final Duration CHECK_TIMEOUT = Duration.ofMillis(2_500);
+
+    @Override
+    public List<SpecProblem> apply(ProxySpec spec) {
+        labels.follow(spec);
+        ProxySpec bound = spec;
+        for (BalancerExtension extension : extensions) {
+            bound = extension.bind(bound);
+        }
+        List<SpecProblem> problems = target.apply(listens ? bound : withoutListeners(bound));
+        for (BalancerExtension extension : extensions) {
+            extension.applied(spec, problems);
+        }
+        return problems;
+    }
+
+    /** Done here and not in the registry, so that this member still knows the hosts if it has to order their certificates. */
+    private static ProxySpec withoutListeners(ProxySpec spec) {
+        return new ProxySpec(
+                spec.revision(),
+                List.of(),
+                List.of(),
+                spec.upstreams(),
+                spec.limits(),
+                spec.timeouts(),
+                spec.trustedProxies());
+    }
+
+    /** Connections may use what applications leave of their share. */
+    @Override
+    public void heapNeeded(long bytes) {
+        proxy.memory().reserveHeap(Math.min(bytes, MemoryPlan.applicationHeapBytes()));
+    }
+
+    @Override
+    public void check(InetSocketAddress endpoint, Consumer<Boolean> answer) {
+        proxy.reach(endpoint, CHECK_TIMEOUT, answer);
+    }
+
+    @Override
+    public void memberChanged(MemberChange change) {
+        ClusterMetrics.memberChanged(metrics, change.role(), change.event());
+    }
+
+    @Override
+    public void handlesKnown(Map<String, String> handles) {
+        conditions.known(handles);
+    }
+
+    @Override
+    public void certificateHosts(Map<String, Claims> hosts) {
+        extensions.forEach(extension -> extension.certificateHostsChanged(hosts));
+        missingCertificates.hosts(hosts.keySet());
+    }
+
+    @Override
+    public void refused(String memberId, List<String> lines) {
+        cluster.report(memberId, lines);
+    }
+
+    @Override
+    public void backendsKnown(List<SavedBackend> backends, boolean complete) {
+        savedBackends.keep(backends);
+        extensions.forEach(BalancerExtension::backendsChanged);
+        if (complete) {
+            gate.routesKnown();
+        }
+    }
+}

@@ -1,0 +1,169 @@
+package io.scrimplb.app.routing.balancer;
+
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.ScrimpConfig;
+import io.scrimplb.app.core.cluster.AdvertisedAddress;
+import io.scrimplb.app.core.cluster.ClusterAddress;
+import io.scrimplb.app.core.metrics.AppMetrics;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.seed.PushSchedule;
+import io.scrimplb.seed.Seed;
+import io.scrimplb.seed.SeedException;
+import io.scrimplb.seed.SeedProvider;
+import io.scrimplb.seed.SeedPublisher;
+import io.scrimplb.seed.SeedPublisher.OwnSeed;
+import io.scrimplb.seed.address.AddressException;
+import io.scrimplb.seed.address.AddressResolver;
+import io.scrimplb.seed.address.HostAddresses;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Publishes a load balancer's address in the seed source, from {@link #start} to {@link #withdraw}. Thread-safe. */
+public final class SeedPublication implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(SeedPublication.class);
+    private static final String AUTO = "auto";
+    /** Time between two checks of the host's addresses, which take less than a millisecond. */
+    private static final Duration INTERVAL = Duration.ofSeconds(2);
+
+    private final LoadedConfig loaded;
+    private final SeedProvider provider;
+    private final Supplier<InetSocketAddress> cluster;
+    private final OwnSeed own;
+    private final Metrics metrics;
+    private Optional<SeedPublisher> publisher = Optional.empty();
+    private boolean ended;
+
+    private SeedPublication(
+            LoadedConfig loaded,
+            SeedProvider provider,
+            Supplier<InetSocketAddress> cluster,
+            OwnSeed own,
+            Metrics metrics) {
+        this.loaded = loaded;
+        this.provider = provider;
+        this.cluster = cluster;
+        this.own = own;
+        this.metrics = metrics;
+    }
+
+    /** @param cluster returns this member's address in the cluster, which may change in a cluster without a secret */
+    static SeedPublication of(
+            LoadedConfig loaded, SeedProvider provider, Supplier<InetSocketAddress> cluster, Metrics metrics)
+            throws StartException {
+        return new SeedPublication(loaded, provider, cluster, ownSeed(loaded.config(), cluster), metrics);
+    }
+
+    /** Does nothing if the source is read-only, or after {@link #withdraw}. */
+    synchronized void start() {
+        if (ended) {
+            return;
+        }
+        InetSocketAddress first = cluster.get();
+        if (first.getAddress().isLoopbackAddress()
+                && provider.isRemote()
+                && provider.store().isPresent()) {
+            log.warn(
+                    "{} is published at {}, but only this machine can reach it: set bind-address or"
+                            + " advertise-address to one that others can reach",
+                    AddressText.of(first),
+                    provider.location());
+        }
+        PushSchedule plan = new PushSchedule(
+                loaded.config().loadBalancer().pushPeriod(),
+                loaded.config().loadBalancer().pushJitter());
+        publisher = SeedPublisher.start(
+                provider,
+                own,
+                plan,
+                (type, result) -> metrics.counter(AppMetrics.SEED_PUSHES, "provider", type, "result", result.label())
+                        .increment());
+    }
+
+    /** How publishing goes; empty if the source is read-only, or before {@link #start}. */
+    synchronized Optional<SeedPublisher.Status> status() {
+        return publisher.map(SeedPublisher::status);
+    }
+
+    /** Removes the address from the source, as far as possible. */
+    synchronized void withdraw() {
+        ended = true;
+        publisher.ifPresent(SeedPublisher::withdraw);
+    }
+
+    @Override
+    public synchronized void close() {
+        ended = true;
+        publisher.ifPresent(SeedPublisher::close);
+    }
+
+    /**
+     * The address to publish: {@code advertise-address}, or with the resolver {@code auto} the address in the cluster.
+     * Any other resolver is asked again for each publication.
+     */
+    public static OwnSeed ownSeed(ScrimpConfig config, Supplier<InetSocketAddress> cluster) throws StartException {
+        String resolver = config.seedSource().resolver();
+        int advertised = config.cluster().advertisePort();
+        InetSocketAddress first = cluster.get();
+        int port = advertised == 0 ? first.getPort() : advertised;
+        Optional<InetAddress> named = config.cluster().advertiseAddress();
+        if (named.isPresent()) {
+            return () -> seed(named.get(), port);
+        }
+        if (resolver.equals(AUTO)) {
+            return config.cluster().secured() && HostAddresses.has(first.getAddress())
+                    ? ClusterAddress.search(config)
+                            .map(search -> following(first.getAddress(), port, search))
+                            .orElse(() -> seed(first.getAddress(), port))
+                    // Without a secret the cluster port is bound to one address, so another one would not work.
+                    : following(() -> cluster.get().getAddress(), port);
+        }
+        try {
+            AddressResolver parsed = AddressResolver.parse(resolver);
+            return () -> {
+                try {
+                    return seed(parsed.resolve(), port);
+                } catch (AddressException e) {
+                    throw new SeedException(String.valueOf(e.getMessage()), e);
+                }
+            };
+        } catch (AddressException e) {
+            throw new StartException(StartException.Kind.CONFIGURATION, "resolver: " + e.getMessage());
+        }
+    }
+
+    /** The address of this host, which may change. */
+    private static OwnSeed following(InetAddress first, int port, Supplier<Optional<InetAddress>> search) {
+        AdvertisedAddress own = AdvertisedAddress.ofThisHost(first, search);
+        return following(
+                () -> {
+                    own.update(System.nanoTime());
+                    return own.current();
+                },
+                port);
+    }
+
+    private static OwnSeed following(Supplier<InetAddress> address, int port) {
+        return new OwnSeed() {
+            @Override
+            public Seed get() {
+                return seed(address.get(), port);
+            }
+
+            @Override
+            public Duration pollInterval() {
+                return INTERVAL;
+            }
+        };
+    }
+
+    private static Seed seed(InetAddress address, int port) {
+        return new Seed(address.getHostAddress(), port, null);
+    }
+}

@@ -1,0 +1,495 @@
+package io.scrimplb.app.routing.control;
+
+import io.scrimplb.app.core.certificates.TlsMaterial;
+import io.scrimplb.app.core.process.ClockSteps;
+import io.scrimplb.app.routing.registry.LeasedApplication;
+import io.scrimplb.app.routing.registry.MemberChange;
+import io.scrimplb.app.routing.registry.MemberEvent;
+import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.app.routing.registry.RegistryPolicy;
+import io.scrimplb.app.routing.registry.RegistryStatus;
+import io.scrimplb.app.routing.registry.SavedBackend;
+import io.scrimplb.app.routing.registry.StaticApplication;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.spec.HttpListenerSpec;
+import io.scrimplb.proxy.spec.ListenerSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.SpecProblem;
+import io.scrimplb.proxy.spec.UdpListenerSpec;
+import io.scrimplb.seed.io.FailureLog;
+import java.net.InetSocketAddress;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Turns events into changes of the proxy: mailbox → registry → spec → swap. All work happens on one thread, which
+ * survives every exception. Posting an event is thread-safe and returns at once.
+ */
+public final class ControlLoop implements MembershipEvents, RegistryAccess, AutoCloseable {
+    /**
+     * How often the proxy gets a new spec.
+     *
+     * @param swapInterval minimum time between two swaps; 0 for none
+     * @param retryInterval time until a failed swap or bind is retried; positive
+     */
+    public record Timing(Duration swapInterval, Duration retryInterval) {
+        /** 20 ms, so that a hundred joins in a second cause at most fifty swaps, and 5 s. */
+        public static Timing defaults() {
+            return new Timing(Duration.ofMillis(20), Duration.ofSeconds(5));
+        }
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(ControlLoop.class);
+    /** Deadlines use the wall clock, which may be set, so the thread wakes up at least this often. */
+    private static final long MAX_SLEEP_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private static final Duration CLOSE_WAIT = Duration.ofSeconds(2);
+
+    private final Registry registry;
+    private final ControlOutput output;
+    private final Clock clock;
+    private final FailureLog failures = new FailureLog(LOG, "routing keeps its last configuration");
+    private final Mailbox mailbox = new Mailbox();
+    private final SwapThrottle pacer;
+    private final ClockSteps clockSteps;
+    private final ProblemTracker problemTracker = new ProblemTracker(LOG);
+    private final RouteLog routeLog = new RouteLog(LOG);
+    private final Thread thread;
+    private final AtomicBoolean started = new AtomicBoolean();
+
+    /** Applies the last announcement that this load balancer has made before the start. */
+    private volatile Predicate<Registry> ownAtStart = known -> false;
+
+    private volatile ProxySpec inForce = ProxySpec.empty();
+
+    /** Whether the output needs the spec even if it has not changed. */
+    private boolean wanted = true;
+
+    /** Whether a failure may have kept changes from the proxy. The next successful swap ends that. */
+    private boolean behind;
+
+    private Set<String> unbound = Set.of();
+    private Map<String, Claims> certificateHosts = Map.of();
+    /** The last refusals that each backend got. */
+    private Map<String, List<String>> refusals = Map.of();
+
+    /** Wait until the changes so far are in force. */
+    private final List<CompletableFuture<ControlStatus>> waiting = new ArrayList<>();
+
+    private volatile ControlStatus status = ControlStatus.EMPTY;
+
+    /**
+     * @param registry no other thread may use it from now on
+     * @param output gets the results
+     * @param timing minimum time between swaps
+     * @param clock the registry's clock
+     */
+    public ControlLoop(Registry registry, ControlOutput output, Timing timing, Clock clock) {
+        this.registry = registry;
+        this.output = output;
+        this.clock = clock;
+        this.pacer = new SwapThrottle(timing, System.nanoTime());
+        this.clockSteps = new ClockSteps(clock.instant(), System.nanoTime());
+        this.thread = new Thread(this::run, "scrimp-control");
+        this.thread.setDaemon(true);
+    }
+
+    /**
+     * Applies the first spec on the calling thread, then starts the control thread. Events may be posted before.
+     *
+     * @param policy in force from the start
+     * @param savedBackends backends that an earlier run of this process knew; served until the cluster says otherwise
+     * @param leased applications that were announced without a backend process
+     * @param material certificates of TLS listeners
+     * @return what the proxy had to leave out, such as a port that is in use
+     * @throws IllegalStateException if it was started before
+     */
+    public List<SpecProblem> start(
+            RegistryPolicy policy,
+            List<StaticApplication> staticApplications,
+            List<SavedBackend> savedBackends,
+            List<LeasedApplication> leased,
+            TlsMaterial material) {
+        if (!started.compareAndSet(false, true)) {
+            throw new IllegalStateException("the control loop was started before");
+        }
+        registry.policy(policy);
+        registry.staticApplications(staticApplications);
+        registry.restore(savedBackends);
+        registry.restoreLeased(leased);
+        // Otherwise the first spec would close the protected paths of this load balancer's own applications.
+        var unused = ownAtStart.test(registry);
+        // Before the first spec, so that no client sees a self-signed certificate while there is a better one.
+        registry.material(material);
+        List<SpecProblem> problems = swap();
+        publish();
+        thread.start();
+        return problems;
+    }
+
+    @Override
+    public void viewChanged(ClusterView view) {
+        mailbox.view(view);
+    }
+
+    @Override
+    public void announced(Member member, Announcement announcement, MemberFacts facts) {
+        mailbox.announced(member, announcement, facts);
+    }
+
+    /** Takes an announcement of this load balancer itself; see {@link Registry#self}. */
+    public void announcedOwn(Member self, Announcement announcement, Set<Integer> ports) {
+        if (started.get()) {
+            // It keeps its place among the announcements, so that an application can pass to a backend without a gap.
+            mailbox.post(new Mailbox.RegistryEvent(known -> known.self(self, ports)));
+            mailbox.announced(self, announcement, Registry.OWN);
+        } else {
+            Predicate<Registry> own =
+                    known -> known.self(self, ports) | known.announced(self, announcement, Registry.OWN);
+            ownAtStart = own;
+            // Another thread may be in start() and miss the field. Clients are let in only after this event.
+            mailbox.post(new Mailbox.RegistryEvent(own));
+        }
+    }
+
+    @Override
+    public void problemFound(String message) {
+        mailbox.problemFound(message);
+    }
+
+    @Override
+    public void notFound(String message) {
+        mailbox.post(new Mailbox.RegistryEvent(known -> {
+            problemTracker.notFound(message, clock.instant());
+            return true;
+        }));
+    }
+
+    /**
+     * Replaces the applications of the configuration file after a reload; see {@link Registry#staticApplications(List, boolean)}.
+     *
+     * @return as {@link #change}
+     */
+    public CompletableFuture<ControlStatus> staticApplications(List<StaticApplication> applications, boolean complete) {
+        List<StaticApplication> copy = List.copyOf(applications);
+        return change(known -> known.staticApplications(copy, complete));
+    }
+
+    /**
+     * Replaces the operator's policy after a reload; see {@link Registry#policy}.
+     *
+     * @return as {@link #change}
+     */
+    public CompletableFuture<ControlStatus> policy(RegistryPolicy policy) {
+        return change(known -> known.policy(policy));
+    }
+
+    /** Replaces the certificates of TLS listeners. */
+    public void material(TlsMaterial material) {
+        mailbox.material(material);
+    }
+
+    /**
+     * Changes the registry.
+     *
+     * @param change returns whether the desired state may have changed. Called on the control thread, so it must not block
+     * @return the state in which the change is in force, which may be after a failed swap was retried. Fails with what the change
+     *     throws. Completed on the control thread; never if that ends before
+     */
+    @Override
+    public CompletableFuture<ControlStatus> change(Predicate<Registry> change) {
+        CompletableFuture<ControlStatus> done = new CompletableFuture<>();
+        mailbox.post(new Mailbox.RegistryEvent(known -> {
+            try {
+                boolean changed = change.test(known);
+                waiting.add(done);
+                return changed;
+            } catch (RuntimeException | Error e) {
+                done.completeExceptionally(e);
+                throw e;
+            }
+        }));
+        return done;
+    }
+
+    /** Reads the registry on the control thread, after the events that wait. Never completed if that thread ends before. */
+    public <T> CompletableFuture<T> ask(Function<Registry, T> question) {
+        CompletableFuture<T> answer = new CompletableFuture<>();
+        execute(() -> {
+            try {
+                answer.complete(question.apply(registry));
+            } catch (RuntimeException e) {
+                answer.completeExceptionally(e);
+            }
+        });
+        return answer;
+    }
+
+    /** Runs a short task on the control thread, after the events that wait. */
+    public void execute(Runnable task) {
+        mailbox.post(new Mailbox.RegistryEvent(known -> {
+            task.run();
+            return false;
+        }));
+    }
+
+    /** Gives the output the present spec once more, because something that it adds has changed. */
+    public void applyAgain() {
+        mailbox.post(new Mailbox.RegistryEvent(known -> {
+            wanted = true;
+            return true;
+        }));
+    }
+
+    /** The spec that the output got last. Callable from any thread. */
+    public ProxySpec spec() {
+        return inForce;
+    }
+
+    /** The latest state. Callable from any thread. */
+    public ControlStatus status() {
+        return status;
+    }
+
+    /** Ends the control thread and waits for it, 2 s at most. The proxy keeps its last spec. Idempotent. */
+    @Override
+    public void close() {
+        mailbox.close();
+        if (Thread.currentThread() == thread) {
+            return;
+        }
+        try {
+            thread.join(CLOSE_WAIT.toMillis());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void run() {
+        while (true) {
+            try {
+                long pause = pacer.pauseLeft(System.nanoTime());
+                List<Mailbox.Event> events =
+                        pause > 0 ? mailbox.takeOthers(Math.min(pause, sleepNanos())) : mailbox.take(sleepNanos());
+                if (events == null) {
+                    return;
+                }
+                turn(events);
+            } catch (InterruptedException e) {
+                // Nobody interrupts this thread; close() uses the mailbox.
+                LOG.debug("interrupted", e);
+            } catch (RuntimeException | Error e) {
+                behind = true;
+                failures.add(e);
+                pacer.swapped(System.nanoTime(), false);
+            }
+        }
+    }
+
+    private long sleepNanos() {
+        long now = System.nanoTime();
+        long wait = Math.min(MAX_SLEEP_NANOS, pacer.nanosUntilDue(now));
+        wait = until(registry.nextDeadline(), wait);
+        wait = until(routeLog.limiter().due(), wait);
+        wait = until(problemTracker.limiter().due(), wait);
+        return Math.max(0, wait);
+    }
+
+    private long until(Optional<Instant> deadline, long waitNanos) {
+        if (deadline.isEmpty()) {
+            return waitNanos;
+        }
+        Duration left = Duration.between(clock.instant(), deadline.get());
+        return left.compareTo(Duration.ofNanos(waitNanos)) < 0 ? left.toNanos() : waitNanos;
+    }
+
+    private void turn(List<Mailbox.Event> events) {
+        long start = System.nanoTime();
+        followClock();
+        boolean changed = false;
+        for (Mailbox.Event event : events) {
+            changed |= take(event);
+            // The clock may be set while an event is handled.
+            followClock();
+        }
+        changed |= registry.expire();
+        for (InetSocketAddress endpoint : registry.endpointsToCheck()) {
+            output.check(
+                    endpoint,
+                    reachable -> mailbox.post(new Mailbox.RegistryEvent(known -> known.checked(endpoint, reachable))));
+        }
+        routeLog.limiter().tick(clock.instant());
+        problemTracker.limiter().tick(clock.instant());
+        if (changed) {
+            pacer.request();
+        }
+        if (pacer.due(System.nanoTime())) {
+            swap();
+            publish();
+            behind = false;
+        } else if (!events.isEmpty()) {
+            publishClusterProblems(events);
+        }
+        if (!waiting.isEmpty() && !pacer.requested() && !behind) {
+            List<CompletableFuture<ControlStatus>> done = List.copyOf(waiting);
+            waiting.clear();
+            done.forEach(one -> one.complete(status));
+        }
+        long now = System.nanoTime();
+        pacer.worked(now, now - start);
+    }
+
+    private void followClock() {
+        clockSteps
+                .next(clock.instant(), System.nanoTime())
+                .map(ClockSteps::logged)
+                .ifPresent(registry::clockSet);
+    }
+
+    /** Handles one event. An event that fails is dropped, but those that follow it are not. */
+    private boolean take(Mailbox.Event event) {
+        try {
+            if (event instanceof Mailbox.ViewEvent view) {
+                Registry.ViewOutcome outcome = registry.view(view.view());
+                outcome.members().forEach(this::report);
+                if (view.view().count(Role.LOAD_BALANCER) > 1
+                        && outcome.members().stream()
+                                .anyMatch(one -> one.role() == Role.LOAD_BALANCER && one.event() == MemberEvent.JOIN)) {
+                    problemTracker.found();
+                }
+                return outcome.changed();
+            }
+            if (event instanceof Mailbox.AnnouncementEvent announcement) {
+                boolean changed = registry.announced(announcement.member, announcement.latest, announcement.facts);
+                if (changed && LOG.isDebugEnabled()) {
+                    LOG.debug(
+                            "{} offers {} applications",
+                            announcement.member.id(),
+                            announcement.latest.applications().size());
+                }
+                return changed;
+            }
+            if (event instanceof Mailbox.RegistryEvent other) {
+                return other.change().test(registry);
+            }
+            if (event instanceof Mailbox.MaterialEvent certificates) {
+                return registry.material(certificates.material());
+            }
+            if (event instanceof Mailbox.ClusterProblemEvent problem) {
+                problemTracker.fromCluster(problem.message(), clock.instant());
+            }
+            return false;
+        } catch (RuntimeException | Error e) {
+            LOG.error("a cluster event failed and is dropped; please report this", e);
+            return true;
+        }
+    }
+
+    private void report(MemberChange change) {
+        LOG.info("{} {}: {}", roleText(change), change.handle(), change.event().label());
+        output.memberChanged(change);
+    }
+
+    private static String roleText(MemberChange change) {
+        return switch (change.role()) {
+            case LOAD_BALANCER -> "load balancer";
+            case BACKEND -> "backend";
+        };
+    }
+
+    private List<SpecProblem> swap() {
+        ProxySpec next = registry.spec();
+        List<SpecProblem> problems = List.of();
+        boolean again = wanted || !unbound.isEmpty();
+        output.handlesKnown(registry.handles());
+        output.heapNeeded(registry.heapBytes());
+        if (again || !next.equals(inForce)) {
+            try {
+                problems = output.apply(next);
+            } catch (RuntimeException | Error e) {
+                pacer.swapped(System.nanoTime(), false);
+                throw e;
+            }
+            inForce = next;
+            wanted = false;
+            unbound = problems.stream()
+                    .filter(SpecProblem::bindFailure)
+                    .map(SpecProblem::name)
+                    .collect(Collectors.toSet());
+            problemTracker.fromProxy(problems, clock.instant());
+        }
+        pacer.swapped(System.nanoTime(), unbound.isEmpty());
+        return problems;
+    }
+
+    private void publish() {
+        List<ListenerStatus> listeners = new ArrayList<>();
+        ProxySpec spec = inForce;
+        for (ListenerSpec listenerSpec : output.listens() ? spec.listeners() : List.<ListenerSpec>of()) {
+            listeners.add(new ListenerStatus(
+                    listenerSpec.name(),
+                    listenerSpec.address().getAddress().getHostAddress() + ":"
+                            + listenerSpec.address().getPort(),
+                    protocol(listenerSpec),
+                    !unbound.contains(listenerSpec.name())));
+        }
+        RegistryStatus known = registry.status();
+        Instant now = clock.instant();
+        routeLog.settle(known.applications(), now);
+        Map<String, Claims> hosts = registry.certificateHosts();
+        if (!hosts.equals(certificateHosts)) {
+            certificateHosts = hosts;
+            output.certificateHosts(hosts);
+        }
+        // A load balancer that has just founded its cluster is settled too, but its backends are still on their way.
+        boolean complete =
+                registry.settled() && known.served() > 0 && registry.spec().equals(inForce);
+        output.backendsKnown(registry.backendsToSave(), complete);
+        reportRefusals(registry.refusals());
+        status = new ControlStatus(
+                spec.revision(), known, listeners, problemTracker.settle(known.problems(), now), registry.settled());
+    }
+
+    private void reportRefusals(Map<String, List<String>> next) {
+        next.forEach((member, lines) -> {
+            if (!lines.equals(refusals.getOrDefault(member, List.of()))) {
+                output.refused(member, lines);
+            }
+        });
+        refusals = next;
+    }
+
+    private static String protocol(ListenerSpec listener) {
+        if (listener instanceof HttpListenerSpec http) {
+            return http.tls() ? "https" : http.redirectPort().isPresent() ? "redirect" : "http";
+        }
+        return listener instanceof UdpListenerSpec ? "udp" : "tcp";
+    }
+
+    /** Updates the status at once for a problem of the cluster; other events update it with the next swap. */
+    private void publishClusterProblems(List<Mailbox.Event> events) {
+        if (events.stream().anyMatch(Mailbox.ClusterProblemEvent.class::isInstance)) {
+            publish();
+        }
+    }
+}

@@ -1,0 +1,155 @@
+package io.scrimplb.app.routing.control;
+
+import io.scrimplb.app.core.certificates.TlsMaterial;
+import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberFacts;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The events that wait for the control thread. Posting never blocks. Only the latest announcement of each member is
+ * kept, so the size is bounded by the number of members. Thread-safe.
+ */
+final class Mailbox {
+    /** Cluster problems that wait at once. More are dropped, because each is only a line on the status page. */
+    private static final int MAX_CLUSTER_PROBLEMS = 100;
+
+    sealed interface Event {}
+
+    record ViewEvent(ClusterView view) implements Event {}
+
+    /** @param change returns whether the desired state may have changed */
+    record RegistryEvent(Predicate<Registry> change) implements Event {}
+
+    record MaterialEvent(TlsMaterial material) implements Event {}
+
+    record ClusterProblemEvent(String message) implements Event {}
+
+    static final class AnnouncementEvent implements Event {
+        final Member member;
+        Announcement latest;
+        MemberFacts facts;
+        /** Whether a view was posted after it. */
+        boolean overtaken;
+
+        AnnouncementEvent(Member member, Announcement latest, MemberFacts facts) {
+            this.member = member;
+            this.latest = latest;
+            this.facts = facts;
+        }
+    }
+
+    private final Object lock = new Object();
+    private List<Event> events = new ArrayList<>();
+    /** The waiting announcement of each member, by member id. */
+    private final Map<String, AnnouncementEvent> announcements = new HashMap<>();
+
+    private int clusterProblems;
+    private boolean closed;
+
+    void view(ClusterView view) {
+        synchronized (lock) {
+            // Later announcements must stay behind this view.
+            announcements.values().forEach(event -> event.overtaken = true);
+            post(new ViewEvent(view));
+        }
+    }
+
+    void announced(Member member, Announcement announcement, MemberFacts facts) {
+        synchronized (lock) {
+            AnnouncementEvent waiting = announcements.get(member.id());
+            if (waiting != null) {
+                if (announcement.revision() < waiting.latest.revision()) {
+                    return;
+                }
+                if (!waiting.overtaken) {
+                    waiting.latest = announcement;
+                    waiting.facts = facts;
+                    return;
+                }
+                events.remove(waiting);
+            }
+            AnnouncementEvent event = new AnnouncementEvent(member, announcement, facts);
+            announcements.put(member.id(), event);
+            post(event);
+        }
+    }
+
+    void material(TlsMaterial material) {
+        synchronized (lock) {
+            // Only the latest certificates count.
+            events.removeIf(MaterialEvent.class::isInstance);
+            post(new MaterialEvent(material));
+        }
+    }
+
+    void problemFound(String message) {
+        synchronized (lock) {
+            if (clusterProblems < MAX_CLUSTER_PROBLEMS) {
+                clusterProblems++;
+                post(new ClusterProblemEvent(message));
+            }
+        }
+    }
+
+    void post(Event event) {
+        synchronized (lock) {
+            events.add(event);
+            lock.notifyAll();
+        }
+    }
+
+    void close() {
+        synchronized (lock) {
+            closed = true;
+            lock.notifyAll();
+        }
+    }
+
+    /**
+     * Takes all events. Waits until there is one, or the time is over.
+     *
+     * @return null once the mailbox is closed; empty after a timeout
+     */
+    @Nullable
+    List<Event> take(long timeoutNanos) throws InterruptedException {
+        return take(timeoutNanos, event -> true);
+    }
+
+    /** Like {@link #take(long)}, but leaves announcements in the mailbox, where newer ones still replace them. */
+    @Nullable
+    List<Event> takeOthers(long timeoutNanos) throws InterruptedException {
+        return take(timeoutNanos, event -> !(event instanceof AnnouncementEvent));
+    }
+
+    private @Nullable List<Event> take(long timeoutNanos, Predicate<Event> wanted) throws InterruptedException {
+        long end = System.nanoTime() + timeoutNanos;
+        synchronized (lock) {
+            while (events.stream().noneMatch(wanted) && !closed) {
+                long left = end - System.nanoTime();
+                if (left <= 0) {
+                    break;
+                }
+                // Rounded up, since wait(0) waits forever, and waking up early would spin.
+                lock.wait(left / 1_000_000 + 1);
+            }
+            if (closed) {
+                return null;
+            }
+            List<Event> taken = new ArrayList<>();
+            List<Event> left = new ArrayList<>();
+            events.forEach(event -> (wanted.test(event) ? taken : left).add(event));
+            events = left;
+            announcements.values().removeIf(wanted);
+            clusterProblems = 0;
+            return taken;
+        }
+    }
+}

@@ -1,0 +1,84 @@
+package io.scrimplb.app.routing.control;
+
+import io.scrimplb.app.core.process.Difference;
+import io.scrimplb.app.core.process.LogLimiter;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.rollout.RolloutPlan;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Logs where an application can be reached, that it cannot, that it is gone, and what its versions do: one line for each change. Not
+ * thread-safe.
+ */
+final class RouteLog {
+    /** Routes listed in one line. */
+    private static final int MAX_LISTED = 5;
+
+    private final Logger log;
+    private final LogLimiter limiter;
+    private List<ApplicationStatus> logged = List.of();
+
+    RouteLog(Logger log) {
+        this.log = log;
+        this.limiter = new LogLimiter(log, "changes of applications");
+    }
+
+    LogLimiter limiter() {
+        return limiter;
+    }
+
+    void settle(List<ApplicationStatus> applications, Instant at) {
+        Difference<ApplicationStatus> changed = Difference.by(ApplicationStatus::name, logged, applications);
+        logged = applications;
+        Map<String, ApplicationStatus> before = new HashMap<>();
+        changed.removed().forEach(application -> before.put(application.name(), application));
+        Set<String> gone = new TreeSet<>(before.keySet());
+        for (ApplicationStatus application : changed.added()) {
+            ApplicationStatus old = before.get(application.name());
+            gone.remove(application.name());
+            String state = state(application);
+            if ((old == null || !state.equals(state(old))) && limiter.take(at)) {
+                log.info("application {}: {}", application.name(), state);
+            }
+        }
+        for (String name : gone) {
+            if (limiter.take(at)) {
+                log.info("application {}: gone", name);
+            }
+        }
+        changed.added().forEach(application -> settleVersions(before.get(application.name()), application, at));
+    }
+
+    private void settleVersions(@Nullable ApplicationStatus before, ApplicationStatus application, Instant at) {
+        RolloutPlan plan = application.rollout().plan();
+        if (plan.versions().isEmpty()) {
+            return;
+        }
+        for (RolloutPlan.Entry change : plan.changesSince(
+                before == null ? RolloutPlan.NONE : before.rollout().plan())) {
+            if (limiter.take(at)) {
+                log.info("application {}: version {}", application.name(), change.sentence());
+            }
+        }
+    }
+
+    private static String state(ApplicationStatus application) {
+        List<String> routes = application.routes();
+        if (application.forgottenAt() != null) {
+            return routes.isEmpty() ? "no endpoint left" : "no endpoint left, answers 503";
+        }
+        if (routes.isEmpty()) {
+            return "not routed";
+        }
+        String listed = String.join(", ", routes.subList(0, Math.min(MAX_LISTED, routes.size())));
+        int rest = routes.size() - MAX_LISTED;
+        return "routed from " + listed + (rest > 0 ? " and " + rest + " more" : "");
+    }
+}

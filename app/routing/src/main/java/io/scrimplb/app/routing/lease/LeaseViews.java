@@ -1,0 +1,119 @@
+package io.scrimplb.app.routing.lease;
+
+import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.routing.control.ControlStatus;
+import io.scrimplb.app.routing.registry.LeaseStatus;
+import io.scrimplb.app.routing.registry.LeasedApplication;
+import io.scrimplb.app.routing.rollout.RolloutPlan;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.proxy.check.HealthChecks;
+import io.scrimplb.proxy.check.LastCheck;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Describes leases for the admin API. Load balancers divide the health checks, so each one tells the others when endpoints
+ * last answered. Not thread-safe.
+ */
+final class LeaseViews {
+    private final HealthChecks checks;
+    /** When endpoints last passed a check of another load balancer, in time of this process, by id of the lease. */
+    private final Map<String, Long> elsewhere = new HashMap<>();
+
+    LeaseViews(HealthChecks checks) {
+        this.checks = checks;
+    }
+
+    /** Describes leases in the same order. */
+    List<LeaseView> of(Collection<Lease> leases, ControlStatus status, long now) {
+        Map<String, Lease> byId = leases.stream().collect(Collectors.toMap(Lease::id, lease -> lease));
+        Map<String, LastCheck> last = last(byId);
+        Map<String, LeaseStatus> registered = status.registry().leases().stream()
+                .filter(lease -> byId.containsKey(lease.id()))
+                .collect(Collectors.toMap(LeaseStatus::id, lease -> lease));
+        Map<String, RolloutPlan> plans = new HashMap<>();
+        status.registry()
+                .applications()
+                .forEach(one -> plans.put(one.name(), one.rollout().plan()));
+        return leases.stream()
+                .map(lease -> of(
+                        lease,
+                        last.getOrDefault(lease.id(), LastCheck.NONE),
+                        Optional.ofNullable(registered.get(lease.id())),
+                        plans,
+                        now))
+                .toList();
+    }
+
+    private Map<String, LastCheck> last(Map<String, Lease> leases) {
+        Map<String, LastCheck> last = new HashMap<>();
+        checks.last(endpoint -> leases.containsKey(endpoint.member()))
+                .forEach((endpoint, check) -> last.put(endpoint.member(), check));
+        return last;
+    }
+
+    private LeaseView of(
+            Lease lease, LastCheck check, Optional<LeaseStatus> registered, Map<String, RolloutPlan> plans, long now) {
+        RolloutPlan plan = registered.map(one -> plans.get(one.application())).orElse(RolloutPlan.NONE);
+        LeasedApplication known = lease.application();
+        Long reported = elsewhere.get(lease.id());
+        long seen = check.passedNanos().orElse(reported == null ? 0 : reported);
+        boolean never = reported == null && check.passedNanos().isEmpty();
+        long answered = reported == null ? seen : later(seen, reported);
+        Optional<String> waits = plan.entry(ApplicationVersion.of(
+                        Objects.requireNonNullElse(known.application().version(), "")))
+                .filter(entry -> entry.role().waits())
+                .map(entry -> "version " + entry.sentence());
+        return new LeaseView(
+                lease.id(),
+                known.application(),
+                AddressText.of(new InetSocketAddress(
+                        known.address(), known.application().applicationPort())),
+                lease.by(),
+                lease.length(),
+                Duration.ofNanos(Math.max(0, lease.leftNanos(now))),
+                never ? Optional.empty() : Optional.of(Duration.ofNanos(Math.max(0, now - answered))),
+                check.failure(),
+                registered
+                        .filter(any -> waits.isEmpty())
+                        .map(LeaseStatus::routes)
+                        .orElse(List.of()),
+                Stream.concat(waits.stream(), registered.stream().flatMap(one -> one.problems().stream()))
+                        .toList());
+    }
+
+    /** Takes what another load balancer says: nanoseconds since endpoints last passed its checks, by id of the lease. */
+    void received(Map<String, Long> answered, LeaseTable table, long now) {
+        answered.forEach((id, nanos) -> {
+            if (table.find(id) != null) {
+                elsewhere.merge(id, now - nanos, LeaseViews::later);
+            }
+        });
+    }
+
+    /** The same of this load balancer's own checks, for the others. Also forgets leases that have ended. */
+    Map<String, Long> answered(Collection<Lease> leases, long now, long maxAgeNanos) {
+        Map<String, Lease> byId = leases.stream().collect(Collectors.toMap(Lease::id, lease -> lease));
+        elsewhere.keySet().retainAll(byId.keySet());
+        Map<String, Long> answered = new HashMap<>();
+        last(byId)
+                .forEach((id, check) -> check.passedNanos().ifPresent(at -> {
+                    if (now - at <= maxAgeNanos) {
+                        answered.put(id, now - at);
+                    }
+                }));
+        return answered;
+    }
+
+    private static long later(long one, long other) {
+        return one - other > 0 ? one : other;
+    }
+}

@@ -1,0 +1,71 @@
+package io.scrimplb.app.routing.lease;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.scrimplb.app.core.process.state.ClusterMark;
+import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Keeps the leases on disk, so that their applications are served at once after a restart.
+ * Thread-safe.
+ */
+public final class SavedLeases {
+    /** An older file is not used: addresses in it may belong to other machines by now. */
+    static final Duration MAX_AGE = Duration.ofHours(1);
+
+    /** Maximum characters of the file. More are not written. */
+    private static final int MAX_CHARS = 3 << 20;
+
+    private final SavedState file;
+    private final ClusterMark cluster;
+    private final Clock clock;
+    private final JsonTrees mapper = new JsonTrees();
+
+    /** @param cluster identifies the cluster; leases of another one are not read */
+    public SavedLeases(SavedStates files, ClusterMark cluster, Clock clock) {
+        this.file = files.file(
+                "leases.json",
+                "after a restart, applications without a backend process are served when they are announced again");
+        this.cluster = cluster;
+        this.clock = clock;
+    }
+
+    /** @param withTokens whether the join tokens with which leases were announced are still valid */
+    record Content(String text, boolean withTokens) {}
+
+    /** What an earlier run wrote; empty if there is nothing, or if it is too old. */
+    Optional<Content> read() {
+        return file.read(this::parse).flatMap(known -> known);
+    }
+
+    private Optional<Content> parse(String text) throws IOException {
+        JsonNode json = mapper.readTree(text);
+        Instant written = Instant.parse(json.path("written").asText());
+        String mark = json.path("cluster").asText();
+        boolean usable = cluster.isSameCluster(mark) && !written.plus(MAX_AGE).isBefore(clock.instant());
+        return usable
+                ? Optional.of(new Content(mapper.text(json.path("known")), cluster.keepsTokensOf(mark)))
+                : Optional.empty();
+    }
+
+    /**
+     * Replaces the file by this JSON object. Returns at once.
+     *
+     * @return why it is not on disk; empty once it is
+     */
+    CompletableFuture<Optional<String>> write(String known) {
+        if (known.length() > MAX_CHARS) {
+            return CompletableFuture.completedFuture(Optional.of("there are too many announcements for one file"));
+        }
+        return file.save(() -> "{\"cluster\":" + mapper.text(TextNode.valueOf(cluster.text())) + ",\"written\":\""
+                + clock.instant() + "\",\"known\":" + known + "}");
+    }
+}

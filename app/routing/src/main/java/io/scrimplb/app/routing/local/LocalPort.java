@@ -1,0 +1,207 @@
+package io.scrimplb.app.routing.local;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.ServerChannel;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.scrimplb.app.routing.local.server.ApplicationProblem;
+import io.scrimplb.app.routing.local.server.LocalServer;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.proxy.transport.EventLoops;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.StandardSocketOptions;
+import java.nio.channels.ServerSocketChannel;
+import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/** The port of one local application. Opening and closing never wait for its loop, which may hang on a disk. Thread-safe. */
+final class LocalPort {
+
+    /** The kernel lowers it to net.core.somaxconn. */
+    private static final int BACKLOG = 4096;
+
+    /** Between two checks of the application's paths. */
+    private static final long CHECK_SECONDS = 3;
+
+    /** Between two attempts to reach an application that has stopped. */
+    private static final long RETRY_MILLIS = 100;
+
+    private final String application;
+    private final LocalServer server;
+    private final EventLoop loop;
+    private final Gate gate;
+    private final BooleanSupplier held;
+    private final InetSocketAddress address;
+    private final ApplicationProblem ofPaths;
+
+    /** Bound, and never listening. It keeps the port while the application has stopped, also from other users. */
+    private final Socket placeholder = new Socket();
+
+    /** Closed while the application has stopped. Replaced only on the loop. */
+    private volatile Channel listening;
+
+    private final Future<?> checks;
+    private boolean paused;
+    private volatile boolean failing;
+
+    LocalPort(
+            String application,
+            LocalServer server,
+            EventLoop loop,
+            Gate gate,
+            boolean onlyLoopback,
+            BooleanSupplier held)
+            throws IOException {
+        this.held = held;
+        this.application = application;
+        this.server = server;
+        this.loop = loop;
+        this.gate = gate;
+        this.ofPaths = new ApplicationProblem(application, held);
+        try {
+            placeholder.bind(onlyLoopback ? new InetSocketAddress("127.0.0.1", 0) : new InetSocketAddress(0));
+            this.address = (InetSocketAddress) placeholder.getLocalSocketAddress();
+            this.listening = listen();
+        } catch (IOException e) {
+            placeholder.close();
+            throw e;
+        }
+        this.checks = loop.scheduleWithFixedDelay(this::check, 0, CHECK_SECONDS, TimeUnit.SECONDS);
+    }
+
+    private Channel listen() throws IOException {
+        ServerSocketChannel socket = ServerSocketChannel.open();
+        try {
+            // While this is set and nothing listens, anybody can bind the port.
+            placeholder.setReuseAddress(true);
+            try {
+                socket.setOption(StandardSocketOptions.SO_REUSEADDR, true).bind(address, BACKLOG);
+            } finally {
+                placeholder.setReuseAddress(false);
+            }
+        } catch (IOException e) {
+            socket.close();
+            throw e;
+        }
+        ServerChannel channel = new NioServerSocketChannel(socket);
+        ChannelFactory<ServerChannel> bound = () -> channel;
+        var unused = new ServerBootstrap()
+                .group(loop)
+                .channelFactory(bound)
+                .childOption(ChannelOption.AUTO_READ, false)
+                .childOption(ChannelOption.SO_KEEPALIVE, true)
+                .childHandler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel connection) {
+                        EventLoops.limitBuffers(connection);
+                        gate.enter(application, connection, () -> {
+                            server.serve(connection);
+                            pauseIfStopped();
+                        });
+                    }
+                })
+                .register()
+                .addListener(registered -> loop.execute(() -> reportFailures(channel)));
+        return channel;
+    }
+
+    /** After Netty's acceptor, which pauses for a second after a failure. */
+    private void reportFailures(Channel channel) {
+        channel.pipeline().addLast(new ChannelInboundHandlerAdapter() {
+            @Override
+            public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+                cannotAccept(cause);
+            }
+        });
+    }
+
+    private void cannotAccept(Throwable cause) {
+        ofPaths.set(
+                "cannot accept connections (" + cause.getMessage() + "): raise the limit of open files (ulimit -n)");
+    }
+
+    private void check() {
+        Optional<String> fault = server.checkPaths();
+        fault.ifPresentOrElse(ofPaths::set, ofPaths::clear);
+        // What is missing during a hold must not count against the application until the next check.
+        failing = !held.getAsBoolean() && (fault.isPresent() || server.isFailing());
+        pauseIfStopped();
+    }
+
+    private void pauseIfStopped() {
+        if (!paused && !loop.isShuttingDown() && server.hasStopped()) {
+            paused = true;
+            failing = true;
+            var unused = listening.close().addListener(closed -> resumeSoon());
+        }
+    }
+
+    private void resumeSoon() {
+        var unused = loop.schedule(this::resume, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private void resume() {
+        if (placeholder.isClosed()) {
+            return;
+        }
+        try {
+            if (!server.hasStopped()) {
+                listening = listen();
+                paused = false;
+                check();
+                return;
+            }
+        } catch (IOException e) {
+            cannotAccept(e);
+        }
+        resumeSoon();
+    }
+
+    /** Gives up the port, once nothing listens there. Any thread. */
+    void release() {
+        try {
+            placeholder.close();
+        } catch (IOException ignored) {
+            // The descriptor is gone all the same.
+        }
+    }
+
+    int number() {
+        return address.getPort();
+    }
+
+    EventLoop loop() {
+        return loop;
+    }
+
+    /** Whether the application lacks its directory, its socket or its php-fpm. */
+    boolean isFailing() {
+        return failing;
+    }
+
+    Optional<Problem> problem() {
+        return ofPaths.get().or(server::problem);
+    }
+
+    /** Open connections go on. */
+    void closeAfter(long seconds, Runnable closed) {
+        var unused = loop.schedule(
+                () -> {
+                    checks.cancel(false);
+                    release();
+                    return listening.close().addListener(done -> closed.run());
+                },
+                seconds,
+                TimeUnit.SECONDS);
+    }
+}

@@ -1,0 +1,117 @@
+package io.scrimplb.app.routing.local;
+
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.EventLoop;
+import io.netty.channel.socket.nio.NioDomainSocketChannel;
+import io.scrimplb.app.core.config.LocalTarget;
+import io.scrimplb.app.routing.local.server.ApplicationProblem;
+import io.scrimplb.app.routing.local.server.LocalServer;
+import io.scrimplb.app.routing.local.server.UnixSockets;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.proxy.transport.ByteRelay;
+import io.scrimplb.proxy.transport.EventLoops;
+import io.scrimplb.proxy.transport.FailedWrites;
+import io.scrimplb.proxy.transport.LingeringClose;
+import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.nio.channels.SocketChannel;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Connects each connection to the Unix socket of an application, and copies the bytes, whatever their protocol is. It connects on the loop of
+ * the port, because that looks up a path on a disk. Then both channels move to the loop that forwards.
+ */
+final class SocketRelay implements LocalServer {
+
+    private final LocalTarget.UnixSocket socket;
+    private final Loop forwarding;
+    private final ApplicationProblem problem;
+    private boolean stopped;
+
+    SocketRelay(String application, LocalTarget.UnixSocket socket, Loop forwarding, BooleanSupplier held) {
+        this.socket = socket;
+        this.forwarding = forwarding;
+        this.problem = new ApplicationProblem(application, held);
+    }
+
+    @Override
+    public void serve(Channel client) {
+        serve(client, 0);
+    }
+
+    private void serve(Channel client, int retries) {
+        Channel application;
+        try {
+            application = new NioDomainSocketChannel(connect());
+        } catch (IOException e) {
+            if (UnixSockets.retry(e, retries, client.eventLoop(), () -> serve(client, retries + 1))) {
+                return;
+            }
+            stopped = !UnixSockets.isBusy(e);
+            problem.set("does not answer at unix:" + socket.path() + " (" + IoErrorText.text(e) + "): "
+                    + (stopped ? "start it" : "give it more workers, or a longer backlog"));
+            LingeringClose.reset(client);
+            return;
+        }
+        application.config().setAutoRead(false).setAutoClose(false);
+        var unused = client.deregister().addListener(left -> move(client, application));
+    }
+
+    private SocketChannel connect() throws IOException {
+        SocketChannel connected = UnixSockets.connect(socket.path(), socket.allowed());
+        stopped = false;
+        problem.clear();
+        return connected;
+    }
+
+    private void move(Channel client, Channel application) {
+        EventLoop loop = forwarding.executor();
+        ChannelFuture first = loop.register(client);
+        var unused = loop.register(application).addListener(second -> {
+            if (first.isSuccess() && second.isSuccess()) {
+                relay(client, application);
+            } else {
+                var unusedClient = client.close();
+                var unusedApplication = application.close();
+            }
+        });
+    }
+
+    private void relay(Channel client, Channel application) {
+        application.pipeline().addLast(new FailedWrites());
+        EventLoops.limitBuffers(application);
+        forwarding.memory().watch(client);
+        forwarding.memory().watch(application);
+        new ByteRelay(forwarding, client, application, Long.MAX_VALUE, ByteRelay.Events.UNCOUNTED)
+                .start(Unpooled.EMPTY_BUFFER, Unpooled.EMPTY_BUFFER);
+    }
+
+    /** After a failure it tries to connect, which the application sees only when it is back. */
+    @Override
+    public boolean hasStopped() {
+        if (stopped) {
+            try {
+                connect().close();
+            } catch (IOException e) {
+                stopped = !UnixSockets.isBusy(e);
+            }
+        }
+        return stopped;
+    }
+
+    @Override
+    public Optional<String> checkPaths() {
+        Optional<String> fault = UnixSockets.check(socket.path(), socket.allowed());
+        stopped |= fault.isPresent();
+        return fault;
+    }
+
+    @Override
+    public Optional<Problem> problem() {
+        return problem.get();
+    }
+}

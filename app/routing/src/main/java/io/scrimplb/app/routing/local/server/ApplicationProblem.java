@@ -1,0 +1,51 @@
+package io.scrimplb.app.routing.local.server;
+
+import io.scrimplb.app.core.process.LogLimiter;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A problem of an application that may come and go with each request. Logs it once a minute at most. Changed on one thread. */
+public final class ApplicationProblem {
+
+    private static final Logger log = LoggerFactory.getLogger(ApplicationProblem.class);
+
+    private final String application;
+    private final BooleanSupplier held;
+    private final LogLimiter limiter;
+
+    private volatile Optional<Problem> present = Optional.empty();
+
+    /** @param held whether the application is stopped on purpose at the moment. No problem begins then */
+    public ApplicationProblem(String application, BooleanSupplier held) {
+        this.held = held;
+        this.application = application;
+        this.limiter = new LogLimiter(log, "problems of application " + application, 1, Duration.ofMinutes(1));
+    }
+
+    /** @param message continues "application NAME" */
+    public void set(String message) {
+        if (held.getAsBoolean()
+                || present.filter(problem -> problem.message().equals(message)).isPresent()) {
+            return;
+        }
+        present = Optional.of(new Problem(Subject.application(application), message, Instant.now()));
+        if (limiter.take(Instant.now())) {
+            log.warn("application {} {}", application, message);
+        }
+    }
+
+    public void clear() {
+        present = Optional.empty();
+    }
+
+    /** Any thread. */
+    public Optional<Problem> get() {
+        return present;
+    }
+}

@@ -1,0 +1,24 @@
+package io.scrimplb.app.routing.local.server;
+
+import io.scrimplb.app.core.config.LocalTarget;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+
+/** Creates the servers for applications that consist of a directory. The module {@code files} implements it. */
+@FunctionalInterface
+public interface DirectoryServers {
+    /**
+     * Creates the server of one application. Does not touch the disk.
+     *
+     * @param held whether the application is stopped on purpose, or is just starting
+     */
+    LocalServer create(String application, LocalTarget.Directory directory, BooleanSupplier held);
+
+    /** Prepares what all directories of a process share. Called when the first directory or socket is served. */
+    @FunctionalInterface
+    interface Provider {
+        /** @param state the directory for temporary files; empty for that of the system */
+        DirectoryServers open(Optional<Path> state);
+    }
+}

@@ -1,0 +1,114 @@
+package io.scrimplb.app.routing.local.server;
+
+import io.netty.channel.EventLoop;
+import io.scrimplb.app.core.config.AllowedDirs;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.nio.file.AccessMode;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/** Connects to Unix sockets within the allowed directories. The kernel looks up their paths, so a slow disk blocks the caller. */
+public final class UnixSockets {
+
+    /** The kernel takes the times of files from a clock that is up to 10 ms behind. */
+    private static final Duration CLOCK_TOLERANCE = Duration.ofMillis(30);
+
+    private static final int MAX_RETRIES = 30;
+    private static final long RETRY_MILLIS = 70;
+
+    private static final String CHANGING =
+            "files come and go in the directories above it; keep it directly in one of allowed-dirs";
+
+    private UnixSockets() {}
+
+    /** Returns a connected channel on which nothing has been sent. Does not wait for a server that is busy. */
+    public static SocketChannel connect(Path socket, AllowedDirs allowed) throws IOException {
+        Instant begun = Instant.now();
+        Path real = allowed.only().isEmpty() ? socket : socket.toRealPath();
+        Path base = allowed.base(real);
+        SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
+        try {
+            channel.configureBlocking(false);
+            if (!channel.connect(UnixDomainSocketAddress.of(real))) {
+                channel.configureBlocking(true);
+                channel.finishConnect();
+            }
+            if (!real.equals(base)) {
+                requireUnchanged(real, base, begun);
+            }
+            return channel;
+        } catch (IOException e) {
+            channel.close();
+            throw e;
+        }
+    }
+
+    /**
+     * The kernel follows links when it connects, and somebody may have put one in place for just that moment. That changes the ctime both of
+     * the directory and of what has the name afterwards, and nobody can set a ctime. This method goes upwards, so that each step also
+     * proves that the earlier ones have looked at the right files.
+     */
+    private static void requireUnchanged(Path real, Path base, Instant since) throws IOException {
+        boolean changedBelow = false;
+        for (Path at = real; at != null && at.startsWith(base); at = at.getParent()) {
+            Map<String, Object> file = Files.readAttributes(at, "unix:ctime,isSymbolicLink", LinkOption.NOFOLLOW_LINKS);
+            Instant time = ((FileTime) Objects.requireNonNull(file.get("ctime"))).toInstant();
+            // A time in the future is from before the clock was set back.
+            boolean changed = time.isAfter(since.minus(CLOCK_TOLERANCE))
+                    && time.isBefore(Instant.now().plus(CLOCK_TOLERANCE));
+            if ((changed && changedBelow) || Objects.equals(file.get("isSymbolicLink"), true)) {
+                throw new FileSystemException(null, null, CHANGING);
+            }
+            changedBelow = changed;
+        }
+    }
+
+    /**
+     * A deployment or a restart looks like a swapped link for a moment. If {@link #connect} has failed for that reason, this schedules another
+     * attempt, for about two seconds in all.
+     *
+     * @param retries how many there have been
+     * @return false if the failure is final
+     */
+    public static boolean retry(IOException cause, int retries, EventLoop loop, Runnable attempt) {
+        if (retries >= MAX_RETRIES || !CHANGING.equals(cause.getMessage())) {
+            return false;
+        }
+        var unused = loop.schedule(attempt, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+        return true;
+    }
+
+    /** Whether a connection has failed only because the server's backlog is full. */
+    public static boolean isBusy(Throwable cause) {
+        return String.valueOf(cause.getMessage()).contains("temporarily unavailable");
+    }
+
+    /** As {@link LocalServer#checkPaths}, for one socket. Does not connect, because the application would see that. */
+    public static Optional<String> check(Path socket, AllowedDirs allowed) {
+        try {
+            Path real = socket.toRealPath();
+            allowed.base(real);
+            real.getFileSystem().provider().checkAccess(real, AccessMode.WRITE);
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of("cannot use unix:" + socket + " (" + IoErrorText.text(e)
+                    + "): "
+                    + HiddenHomes.advice(socket)
+                            .orElse("start the program that listens there, and let the user "
+                                    + System.getProperty("user.name") + " write to the socket"));
+        }
+    }
+}

@@ -1,0 +1,328 @@
+package io.scrimplb.app.routing.problems;
+
+import io.scrimplb.app.core.certificates.CertificateSource;
+import io.scrimplb.app.core.certificates.CertificateStatus;
+import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.routing.traffic.HighErrorRate;
+import io.scrimplb.app.routing.problems.EndpointFindings.Judged;
+import io.scrimplb.app.core.process.PortWatch;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.EndpointLabels;
+import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.seed.Seed;
+import java.net.InetSocketAddress;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The problems that one load balancer knows. Thread-safe. */
+public final class ProblemMonitor {
+    /** Problems of applications and of other machines. Errors are kept first, and one more says how many are left out. */
+    static final int MAX_PROBLEMS = 1_000;
+
+    /** The same for one tenant. */
+    static final int MAX_OF_TENANT = 50;
+
+    /** Names of the operator's machines that are remembered. */
+    private static final int MAX_HOSTS = 1_000;
+
+    /** The list, and the applications with what was found about their endpoints. */
+    public record Result(List<ApplicationStatus> applications, List<Problem> problems) {}
+
+    /**
+     * What the other parts know at one moment.
+     *
+     * @param applications with the conditions of the proxy
+     * @param causes as {@link EndpointProblems#causes}
+     * @param listed the problems of all features
+     * @param absent names of the invited machines that are away and not revoked
+     */
+    public record State(
+            List<MemberStatus> members,
+            List<ApplicationStatus> applications,
+            List<CertificateStatus> certificates,
+            Map<String, String> causes,
+            List<Problem> listed,
+            SharedConfig shared,
+            Set<String> absent) {}
+
+    private final ReportedProblems reported;
+    private final HighErrorRate errorRate;
+    private final UnaryOperator<String> readable;
+    private final ApplicationProblems applications = new ApplicationProblems();
+    private final Problems problems = new Problems();
+    private final Set<String> operatorHosts = new LinkedHashSet<>();
+
+    /** The addresses that no member looks after. */
+    private final PortWatch<Watched> unattended = new PortWatch<>(Watched::place, false);
+
+    /** A member says when its application ends, so one answer shows that no firewall or NAT is in the way. */
+    private final PortWatch<Watched> ways = new PortWatch<>(Watched::place, true);
+
+    private Map<String, Instant> silentSince = Map.of();
+    private volatile Set<Watched> unattendedAddresses = Set.of();
+    private volatile Set<Watched> wayAddresses = Set.of();
+
+    /** @param readable replaces the addresses in a text that mean nothing to people */
+    public ProblemMonitor(ReportedProblems reported, HighErrorRate errorRate, UnaryOperator<String> readable) {
+        this.reported = reported;
+        this.errorRate = errorRate;
+        this.readable = readable;
+    }
+
+    private record Watched(String address, boolean udp) {
+        PortWatch.Place place() {
+            Seed parsed = Seed.parse(address, Seed.DEFAULT_PORT);
+            return new PortWatch.Place(List.of(new InetSocketAddress(parsed.address(), parsed.port())), udp);
+        }
+    }
+
+    /** Looks whether something listens at the endpoints of the last {@link #judge}. Call it about once a second. */
+    public void check() {
+        var unused = unattended.look(unattendedAddresses, System.nanoTime());
+        var unusedToo = ways.look(wayAddresses, System.nanoTime());
+    }
+
+    public synchronized Result judge(State state, Instant now) {
+        Set<Watched> watched = new HashSet<>();
+        Set<Watched> tried = new HashSet<>();
+        EndpointFindings findings = new EndpointFindings(
+                state.members(),
+                state.applications(),
+                reported,
+                state.causes(),
+                (application, endpoint) -> watch(endpoint, application.isUdp(), watched, tried),
+                silentSince);
+        Map<String, List<Judged>> endpoints = new HashMap<>();
+        List<ApplicationStatus> judged = new ArrayList<>();
+        for (ApplicationStatus application : state.applications()) {
+            List<Judged> own = new ArrayList<>(application.endpoints().size());
+            List<EndpointStatus> shown = new ArrayList<>(application.endpoints().size());
+            for (EndpointStatus endpoint : application.endpoints()) {
+                Judged one = findings.judge(application, endpoint);
+                own.add(one);
+                shown.add(one.endpoint());
+            }
+            endpoints.put(application.name(), own);
+            judged.add(shown.equals(application.endpoints()) ? application : application.with(shown));
+        }
+        silentSince = findings.silentSince();
+        unattendedAddresses = watched;
+        wayAddresses = tried;
+
+        Optional<MemberStatus> self =
+                state.members().stream().filter(MemberStatus::self).findFirst();
+        String machine = self.map(MemberStatus::host).orElse("this load balancer");
+        List<Problem> all = new ArrayList<>();
+        Map<String, List<Problem>> byApplication = new HashMap<>();
+        for (Problem problem : state.listed()) {
+            Subject subject = problem.subject();
+            if (subject.kind().equals("drain")
+                    || self.filter(own -> findings.isPlaced(own, problem)).isPresent()) {
+                continue;
+            }
+            if (subject.kind().equals(Subject.APPLICATION) && endpoints.containsKey(subject.name())) {
+                byApplication
+                        .computeIfAbsent(subject.name(), name -> new ArrayList<>())
+                        .add(problem);
+            } else {
+                all.add(self.map(own -> findings.placeFile(own, subject, problem.on(machine)))
+                        .orElse(problem));
+            }
+        }
+        state.certificates()
+                .forEach(certificate -> ofCertificate(certificate, now).ifPresent(all::add));
+
+        if (all.stream()
+                .anyMatch(one ->
+                        one.subject().kind().equals("certificate") && one.severity() == Problem.Severity.ERROR)) {
+            // The headline is for the cause.
+            all.replaceAll(one -> one.state().equals(Problem.SELF_SIGNED) ? one.warning() : one);
+        }
+        Quota quota = new Quota();
+        ofMembers(state.members(), findings, quota);
+        ofApplications(state, judged, endpoints, byApplication, now, quota);
+        all.addAll(quota.problems());
+        all.removeIf(problem -> isWanted(problem, state.shared(), now));
+        Map<String, String> names = all.isEmpty()
+                ? Map.of()
+                : state.members().stream()
+                        .collect(Collectors.toMap(MemberStatus::handle, ReportedProblems::name, (one, same) -> one));
+        all.replaceAll(problem -> problem.on(machine).saying(withNames(readable.apply(problem.message()), names)));
+        problems.set(all);
+        List<Problem> sorted = problems.get().stream().sorted(Problem.ORDER).toList();
+        return new Result(judged, sorted);
+    }
+
+    /** The registry begins a message with the handle of a member, which is another one after each restart. */
+    private static String withNames(String message, Map<String, String> names) {
+        int blank = Math.max(0, message.indexOf(' '));
+        String name = names.get(message.substring(0, blank));
+        return name == null ? message : name + message.substring(blank);
+    }
+
+    private Optional<String> watch(EndpointStatus endpoint, boolean udp, Set<Watched> watched, Set<Watched> tried) {
+        String address = endpoint.address();
+        boolean ofMember = !endpoint.machine().isEmpty();
+        if (!endpoint.facts().isEmpty()
+                || address.indexOf(':') < 0
+                || EndpointLabels.isInternal(address)
+                || (ofMember && (address.startsWith("127.") || address.startsWith("[0:")))) {
+            return Optional.empty();
+        }
+        Watched port = new Watched(address, udp);
+        (ofMember ? tried : watched).add(port);
+        return Optional.ofNullable((ofMember ? ways : unattended).silent().get(port))
+                .map(silence ->
+                        EndpointProblems.cause(silence, port.place().addresses().get(0), false));
+    }
+
+    private static void ofMembers(List<MemberStatus> members, EndpointFindings findings, Quota to) {
+        for (MemberStatus member : members) {
+            Claims claims = member.claims();
+            String tenant = claims == null ? "" : claims.tenant();
+            boolean backend = member.role() == Role.BACKEND;
+            if (member.condition() == MemberStatus.Condition.SUSPECTED) {
+                String name = ReportedProblems.name(member);
+                to.add(
+                        tenant,
+                        new Problem(
+                                        new Subject(backend ? "backend" : "load balancer", name),
+                                        "check that the machine at " + member.address() + " runs, and its network")
+                                .called(Problem.AWAY, name + " does not answer"));
+            }
+            if (backend) {
+                findings.rest(member)
+                        .forEach(entry -> to.add(
+                                tenant,
+                                findings.placeFile(
+                                        member,
+                                        new Subject(entry.kind(), entry.name()),
+                                        ReportedProblems.ofMachine(member, entry))));
+            }
+        }
+    }
+
+    private void ofApplications(
+            State state,
+            List<ApplicationStatus> judged,
+            Map<String, List<Judged>> endpoints,
+            Map<String, List<Problem>> listed,
+            Instant now,
+            Quota to) {
+        var machines = new ApplicationProblems.Machines(present(state.members()), state.absent());
+        Set<String> down = new HashSet<>();
+        for (ApplicationStatus application : judged) {
+            String name = application.name();
+            for (Problem problem : applications.of(
+                    application,
+                    endpoints.getOrDefault(name, List.of()),
+                    listed.getOrDefault(name, List.of()),
+                    machines)) {
+                to.add(application.tenant(), problem);
+                if (problem.state().equals(Problem.DOWN)) {
+                    down.add(name);
+                }
+            }
+        }
+        applications.finish(judged, machines, now, to::add);
+        errorRate.find(
+                judged, down, System.nanoTime(), (application, problem) -> to.add(application.tenant(), problem));
+    }
+
+    /** The names of the machines in the cluster. A tenant that takes the name of an operator's machine does not hide that this one is away. */
+    private Set<String> present(List<MemberStatus> members) {
+        Set<String> present = new HashSet<>();
+        for (MemberStatus member : members) {
+            boolean operator = member.claims() != null && !ReportedProblems.isTenant(member);
+            if (operator && operatorHosts.add(member.host()) && operatorHosts.size() > MAX_HOSTS) {
+                operatorHosts.remove(operatorHosts.iterator().next());
+            }
+            if (member.condition() != MemberStatus.Condition.AWAY
+                    && (operator || !operatorHosts.contains(member.host()))) {
+                present.add(member.host());
+            }
+        }
+        return present;
+    }
+
+    /** A self-signed certificate is a problem of its listener. */
+    private static Optional<Problem> ofCertificate(CertificateStatus certificate, Instant now) {
+        Instant end = certificate.notAfter();
+        Instant begin = certificate.notBefore();
+        boolean valid = end != null && begin != null && now.isBefore(end) && !now.isBefore(begin);
+        boolean ends = certificate.dateProblem().isPresent() && begin != null && !now.isBefore(begin);
+        String state = end == null ? "is missing" : ends ? (valid ? "expires soon" : "has expired") : "needs attention";
+        String cure = certificate.origin() == CertificateSource.FILE
+                ? ": put a valid certificate into that file, which is read again by itself"
+                : "";
+        return certificate
+                .fault()
+                .map(problem -> new Problem(new Subject("certificate", certificate.name()), problem + cure)
+                        .as(valid ? Problem.Severity.WARNING : Problem.Severity.ERROR)
+                        .called(
+                                ends ? Problem.EXPIRY : "unusable",
+                                "The certificate " + certificate.name() + " " + state));
+    }
+
+    /** Whether it follows from maintenance that an operator has announced. */
+    private static boolean isWanted(Problem problem, SharedConfig shared, Instant now) {
+        String name = problem.subject().name();
+        return switch (problem.state()) {
+            case Problem.DOWN, Problem.DEGRADED, Problem.FAILING ->
+                shared.application(name).maintenance(now).isPresent();
+            case Problem.AWAY -> shared.member(name, name) != AdminState.ENABLED;
+            default -> false;
+        };
+    }
+
+    /** Keeps the problems that others can cause within {@link #MAX_PROBLEMS}. */
+    private static final class Quota {
+        private final List<Problem> ofOperator = new ArrayList<>();
+        private final List<Problem> ofTenants = new ArrayList<>();
+        private final Map<String, Integer> counts = new HashMap<>();
+        private int seen;
+
+        void add(String tenant, Problem problem) {
+            seen++;
+            if (tenant.isEmpty()) {
+                ofOperator.add(problem);
+            } else if (counts.merge(tenant, 1, Integer::sum) <= MAX_OF_TENANT) {
+                ofTenants.add(problem);
+            }
+        }
+
+        List<Problem> problems() {
+            List<Problem> kept = Stream.of(ofOperator, ofTenants)
+                    .flatMap(some -> some.stream().sorted(Comparator.comparing(Problem::severity)))
+                    .limit(MAX_PROBLEMS)
+                    .collect(Collectors.toCollection(ArrayList::new));
+            if (seen > kept.size()) {
+                kept.add(new Problem(
+                                new Subject("list", "of problems"),
+                                seen - kept.size() + " more are left out, and appear when others are solved")
+                        .warning()
+                        .called(Problem.FULL, "There are too many problems to list"));
+            }
+            return kept;
+        }
+    }
+}

@@ -1,0 +1,294 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.app.core.config.ApplicationSettings;
+import io.scrimplb.app.model.application.AuthGuardSpec;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.core.config.LoginMisfit;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.ConditionalSpec;
+import io.scrimplb.proxy.spec.EndpointProtocol;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.HashKey;
+import io.scrimplb.proxy.spec.RateLimitSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Gives each {@code auth} filter its owner and its login, and decides for each application which cookies and passwords it must
+ * not get. Used for one spec.
+ */
+final class AuthBinding {
+
+    private final RegistryPolicy policy;
+    private final List<LoginConfig> logins;
+    private final Map<String, RegisteredApplication> applications;
+
+    private final List<ProblemFinder.Finding> findings;
+
+    /** The users of one filter, and who has set it. */
+    private record Passwords(String owner, Set<String> users) {}
+
+    /** By the hosts that ask for them. */
+    private final Map<String, Set<Passwords>> passwords = new HashMap<>();
+
+    AuthBinding(
+            RegistryPolicy policy,
+            Map<String, RegisteredApplication> applications,
+            List<ProblemFinder.Finding> findings) {
+        this.policy = policy;
+        this.logins = policy.forwarding().logins();
+        this.applications = applications;
+
+        this.findings = findings;
+    }
+
+    void bind(List<UpstreamSpec> upstreams) {
+        upstreams.replaceAll(this::scoped);
+        upstreams.replaceAll(this::guarded);
+    }
+
+    private UpstreamSpec scoped(UpstreamSpec upstream) {
+        if (!AuthSpec.isAmong(upstream.filters())) {
+            return upstream;
+        }
+        List<FilterSpec> filters = new ArrayList<>();
+        for (FilterSpec filter : upstream.filters()) {
+            if (!(filter.unconditional() instanceof AuthSpec auth)) {
+                filters.add(filter);
+            } else if (!locksOutItsLogin(upstream.name(), filter, auth)) {
+                AuthSpec.Scope scope = scope(upstream.name(), filter, auth);
+                FilterSpec bound = filter.map(same -> auth.in(scope));
+                // Nobody knows the headers of an unknown login, so clients could send them on open paths.
+                filters.add(
+                        !auth.login().isEmpty() && scope.login().isEmpty() ? AuthSpec.forWholeDomains(bound) : bound);
+            }
+        }
+        return upstream.withOnly(filters);
+    }
+
+    /** A filter for all applications also covers the login's own pages, which nobody could reach then. */
+    private boolean locksOutItsLogin(String name, FilterSpec filter, AuthSpec auth) {
+        return !(filter instanceof ConditionalSpec conditional
+                        && conditional.when().readsPath())
+                && login(auth).filter(login -> login.isServedBy(name)).isPresent();
+    }
+
+    private AuthSpec.Scope scope(String name, FilterSpec filter, AuthSpec auth) {
+        String tenant = application(name).tenant();
+        boolean byOperator = tenant.isEmpty() || operatorsFilters(policy, name).contains(filter);
+        if (auth.login().isEmpty()) {
+            var asked = new Passwords(byOperator ? "" : tenant, auth.users().keySet());
+            AuthSpec.hostsOf(filter, hosts(name))
+                    .forEach(host -> passwords
+                            .computeIfAbsent(host, first -> new HashSet<>())
+                            .add(asked));
+            return new AuthSpec.Scope(tenant, byOperator, Optional.empty());
+        }
+        return new AuthSpec.Scope(tenant, byOperator, usableLogin(name, filter, auth));
+    }
+
+    private static List<FilterSpec> operatorsFilters(RegistryPolicy policy, String name) {
+        return policy.claims()
+                .defaults()
+                .of(name, null, refusal -> {})
+                .map(ApplicationSettings::filters)
+                .orElse(List.of());
+    }
+
+    /** Whether the clients of a tenant's application send the operator's passwords, or the session of a login. */
+    static boolean usesOperatorsLogin(RegistryPolicy policy, String name, List<FilterSpec> filters, Set<String> hosts) {
+        List<FilterSpec> withLogin = filters.stream()
+                .filter(filter -> filter.unconditional() instanceof AuthSpec auth
+                        && !auth.login().isEmpty())
+                .toList();
+        return AuthSpec.protects(withLogin, hosts) || AuthSpec.protects(operatorsFilters(policy, name), hosts);
+    }
+
+    private Optional<LoginConfig> usableLogin(String name, FilterSpec filter, AuthSpec auth) {
+        List<String> affected = AuthSpec.hostsOf(filter, hosts(name));
+        Optional<LoginMisfit> misfit = LoginMisfit.of(auth, login(auth));
+        if (misfit.isPresent()) {
+            report(name, affected, misfit.get());
+            return Optional.empty();
+        }
+        LoginConfig login = login(auth).orElseThrow();
+        report(name, affected.stream().filter(host -> !login.covers(host)).toList(), LoginMisfit.outside(login));
+        return Optional.of(login);
+    }
+
+    /** Reports a fault if it affects a host. */
+    private void report(String name, List<String> affected, LoginMisfit misfit) {
+        if (!affected.isEmpty()) {
+            report(
+                    name,
+                    misfit.text("clients of "
+                            + OfferValidator.listed(affected.stream().sorted().toList())));
+        }
+    }
+
+    private Optional<LoginConfig> login(AuthSpec auth) {
+        return logins.stream()
+                .filter(login -> login.name().equals(auth.login()))
+                .findFirst();
+    }
+
+    private UpstreamSpec guarded(UpstreamSpec upstream) {
+        if (upstream.connection().protocol() == EndpointProtocol.RAW) {
+            List<String> domains = application(upstream.name()).decisiveOffer().stream()
+                    .flatMap(offer -> offer.routes().hosts().stream())
+                    .toList();
+            if (AuthSpec.protects(upstream.filters(), domains)) {
+                report(
+                        upstream.name(),
+                        "cannot see into its connections, so they are closed: use the protocol http, or exempt its domains with unless");
+            }
+            return upstream;
+        }
+        String name = upstream.name();
+        Set<String> tenants = tenants(name);
+        List<AuthSpec> rules = rules(upstream.filters()).toList();
+        List<LoginConfig> used = rules.stream()
+                .flatMap(auth -> auth.scope().login().stream())
+                .distinct()
+                .toList();
+        Set<String> headers = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+        Set<String> cookies = new TreeSet<>();
+        for (LoginConfig login : logins) {
+            if (overlap(login.domains(), hosts(name)) || used.contains(login)) {
+                headers.addAll(login.credentialHeaders());
+            }
+            if (login.kind() instanceof LoginConfig.Oidc) {
+                cookies.addAll(LoginConfig.OWN_COOKIES);
+            } else if (!tenants.isEmpty() && !login.isServedBy(name)) {
+                cookies.addAll(login.cookies());
+            }
+        }
+        // A service for forward auth may accept passwords too, and only it knows whose.
+        boolean forwardsPasswords =
+                !tenants.isEmpty() && used.stream().anyMatch(login -> login.kind() instanceof LoginConfig.Forward);
+        Set<String> users = forwardsPasswords ? Set.of(AuthGuardSpec.ANY_USER) : foreignUsers(name, tenants);
+        if (rules.isEmpty() && headers.isEmpty() && cookies.isEmpty() && users.isEmpty()) {
+            return upstream;
+        }
+        List<FilterSpec> filters = new ArrayList<>(upstream.filters());
+        filters.add(0, new AuthGuardSpec(List.copyOf(headers), List.copyOf(cookies), users, used, !tenants.isEmpty()));
+        if (!tenants.isEmpty() && filters.stream().anyMatch(filter -> probes(filter, cookies, users))) {
+            report(
+                    name,
+                    "keeps cookies and passwords from tenants, but a condition looks into them, so clients get 503: remove the condition on Cookie or Authorization");
+            filters = List.of(new AuthSpec(Map.of(), "", List.of(), List.of(), AuthSpec.Scope.UNKNOWN));
+        }
+        if (users.isEmpty()) {
+            return upstream.withOnly(filters);
+        }
+        return upstream.with(blindToPasswords(upstream.policy()))
+                .withOnly(filters.stream()
+                        .map(filter -> filter.map(AuthBinding::blindToPasswords))
+                        .toList());
+    }
+
+    /** With a limit for each password, a tenant could test guesses at full speed: the right one gets the 429 of its user. */
+    private static FilterSpec blindToPasswords(FilterSpec filter) {
+        return filter instanceof RateLimitSpec limit && limit.header().equalsIgnoreCase("Authorization")
+                ? new RateLimitSpec(limit.requests(), limit.per(), limit.burst(), "", limit.tenant())
+                : filter;
+    }
+
+    /** The choice of an endpoint would tell a tenant some bits of a hash of the password. */
+    private static BalancePolicy blindToPasswords(BalancePolicy policy) {
+        if (policy instanceof BalancePolicy.Sticky sticky) {
+            return new BalancePolicy.Sticky(blindToPasswords(sticky.first()), sticky.cookie());
+        }
+        return policy instanceof BalancePolicy.Hash hash && hash.key().name().equalsIgnoreCase("Authorization")
+                ? new BalancePolicy.Hash(HashKey.CLIENT)
+                : policy;
+    }
+
+    /** A browser sends a password to every path of the host that asks for it, also to those of another owner. */
+    private Set<String> foreignUsers(String name, Set<String> tenants) {
+        if (tenants.isEmpty() || passwords.isEmpty()) {
+            return Set.of();
+        }
+        return hosts(name).stream()
+                .flatMap(host -> host.startsWith("*")
+                        ? passwords.keySet().stream().filter(other -> overlap(host, other))
+                        : RouteAssignment.covering(host).stream())
+                .flatMap(host -> passwords.getOrDefault(host, Set.of()).stream())
+                .distinct()
+                .filter(each -> !tenants.equals(Set.of(each.owner())))
+                .flatMap(each -> each.users().stream())
+                .collect(Collectors.toSet());
+    }
+
+    /** Conditions see what the client has sent. With one on the beginning of a secret, a tenant could read it letter by letter. */
+    private static boolean probes(FilterSpec filter, Set<String> cookies, Set<String> users) {
+        return filter instanceof ConditionalSpec conditional
+                && Stream.concat(Stream.of(conditional.when()), conditional.unless().stream())
+                        .flatMap(condition -> condition.headers().entrySet().stream())
+                        .anyMatch(header -> header.getValue().stream()
+                                .map(value -> value.toLowerCase(Locale.ROOT))
+                                .anyMatch(value -> header.getKey().equalsIgnoreCase("Cookie")
+                                        ? cookies.stream()
+                                                .anyMatch(cookie -> value.contains(cookie.toLowerCase(Locale.ROOT)))
+                                        : header.getKey().equalsIgnoreCase("Authorization")
+                                                && !users.isEmpty()
+                                                && value.matches("basic +[^ *].*")));
+    }
+
+    /** The tenants that get its requests. They may serve beside the operator. */
+    private Set<String> tenants(String name) {
+        RegisteredApplication application = application(name);
+        return Stream.concat(
+                        Stream.of(application.tenant()),
+                        application.offersInUse().stream()
+                                .map(offer -> offer.rights().tenant()))
+                .filter(tenant -> !tenant.isEmpty())
+                .collect(Collectors.toSet());
+    }
+
+    private static Stream<AuthSpec> rules(List<FilterSpec> filters) {
+        return filters.stream()
+                .map(FilterSpec::unconditional)
+                .filter(AuthSpec.class::isInstance)
+                .map(AuthSpec.class::cast);
+    }
+
+    private static boolean overlap(Collection<String> some, Collection<String> others) {
+        return some.stream().anyMatch(one -> others.stream().anyMatch(other -> overlap(one, other)));
+    }
+
+    private static boolean overlap(String one, String other) {
+        return Claims.covers(one, other) || Claims.covers(other, one);
+    }
+
+    private Set<String> hosts(String name) {
+        return application(name).routes().hosts();
+    }
+
+    private RegisteredApplication application(String name) {
+        return Objects.requireNonNull(applications.get(name));
+    }
+
+    private void report(String name, String text) {
+        Subject subject = Subject.application(name);
+        findings.add(application(name)
+                .decisiveOffer()
+                .map(offer -> new ProblemFinder.Finding(subject, "auth " + text, offer.source()))
+                .orElseGet(() -> new ProblemFinder.Finding(subject, "auth " + text)));
+    }
+}

@@ -1,0 +1,653 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.registry.ClosedPath.Place;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the routes of protected applications, and of definitions that cannot be read, from falling to another application.
+ *
+ * <p>A definition is recorded as soon as it is seen, and from then on claims its routes with the lowest rank of its owner. So it does not
+ * matter how an application disappears: the claim is already there, and answers 503. Only the owner ends it, with a new definition or with
+ * {@code scrimp remove}. A definition that was already waiting is not new; see {@link Rivals}. Not thread-safe.
+ */
+final class ClosedPaths {
+    /** Routes that are recorded for the operator, as {@link ClosedPath#routes} counts them. A limit refuses new entries and drops none. */
+    static final int MAX_ROUTES_OF_OPERATOR = 5_000;
+
+    /** The same for one tenant. */
+    static final int MAX_ROUTES_PER_TENANT = 500;
+
+    /** The same for all tenants together. */
+    static final int MAX_ROUTES_OF_TENANTS = 5_000;
+
+    /** The same for entries that were reopened, of which the oldest are dropped. All entries together fit into a file of 3 MB. */
+    static final int MAX_REOPENED = 2_000;
+
+    /** How long an application has to be without a backend before it is reported as closed. A restart takes less. */
+    private static final Duration REPORT_AFTER = Duration.ofSeconds(15);
+
+    /** Applications of one owner that are reported as closed. */
+    private static final int MAX_REPORTED = 20;
+
+    /**
+     * What a source says about one endpoint of an application.
+     *
+     * @param rights of its owner
+     * @param closes whether it has protection or cannot be read
+     * @param readable false if only its routes are known
+     * @param accepted whether nothing of it was refused, so that it replaces the earlier definitions
+     */
+    record Definition(String name, Claims rights, Place place, boolean closes, boolean readable, boolean accepted) {
+        private Key key() {
+            return new Key(name, rights);
+        }
+
+        private boolean needsEntry() {
+            return closes && place.canFallThrough();
+        }
+    }
+
+    /** An application and its owner. */
+    record Key(String name, Claims rights) {
+        Key(Claimant claimant) {
+            this(claimant.application(), claimant.rights());
+        }
+
+        Key(ClosedPath entry) {
+            this(entry.name(), entry.rights());
+        }
+    }
+
+    /** @param readable false if the source knows nothing but the place */
+    private record Offered(Key key, Place place, boolean readable) {}
+
+    private record PortPath(int port, String path) {}
+
+    private final ClaimTable claims;
+
+    /** By name, one for each owner. The lists are immutable. */
+    private final Map<String, List<ClosedPath>> entries = new TreeMap<>();
+
+    /** What the entries have in the claim table, by name. */
+    private final Map<String, List<RouteClaim.Request>> requests = new HashMap<>();
+
+    /** The names of the entries that have a place with an unknown domain. Their claims follow the sites of their owner. */
+    private final Set<String> withUnknownDomain = new TreeSet<>();
+
+    /** The protected and unreadable definitions of the sources that are present, by source. */
+    private final Map<String, Set<Offered>> offered = new HashMap<>();
+
+    private final Map<Claims, Integer> routesByOwner = new HashMap<>();
+    private int reopenedRoutes;
+    private Optional<Instant> nextReport = Optional.empty();
+    private Runnable changed = () -> {};
+
+    ClosedPaths(ClaimTable claims) {
+        this.claims = claims;
+    }
+
+    /** A copy for a copy of the claim table. It has no listener. */
+    ClosedPaths(ClosedPaths original, ClaimTable claims) {
+        this(claims);
+        entries.putAll(original.entries);
+        requests.putAll(original.requests);
+        offered.putAll(original.offered);
+        withUnknownDomain.addAll(original.withUnknownDomain);
+        routesByOwner.putAll(original.routesByOwner);
+        reopenedRoutes = original.reopenedRoutes;
+    }
+
+    /** @param listener runs when {@link #all} or {@link #toShare} may have changed */
+    void onChange(Runnable listener) {
+        changed = listener;
+    }
+
+    /** Checks all places again, after the claim table has got another policy. */
+    void policyChanged() {
+        entries.keySet().forEach(this::claim);
+    }
+
+    /** Replaces the definitions of a source that is present. */
+    void define(String source, List<Definition> definitions, Instant now) {
+        Set<Offered> own = new HashSet<>();
+        for (Definition definition : definitions) {
+            if (definition.needsEntry()) {
+                // An unreadable change of an application that is still served hides nothing at the same place.
+                boolean readable = definition.readable()
+                        || definitions.stream()
+                                .anyMatch(other -> other.readable()
+                                        && other.key().equals(definition.key())
+                                        && other.place().equals(definition.place()));
+                own.add(new Offered(definition.key(), definition.place(), readable));
+            }
+        }
+        setOffered(source, own);
+        if (!entries.isEmpty()) {
+            definitions.stream().filter(Definition::accepted).forEach(accepted -> reopenReplaced(accepted, now));
+        }
+        own.forEach(one -> close(one.key(), one.place(), now));
+    }
+
+    /**
+     * Reopens what an accepted definition replaces among the entries of its owner: the earlier places of the same application, and the
+     * places of other applications that it covers. It also cancels an earlier {@code scrimp remove} of its name.
+     */
+    private void reopenReplaced(Definition definition, Instant now) {
+        if (isRemoved(definition.key())) {
+            update(definition.key(), places -> true, now);
+        }
+        Place place = definition.place();
+        Set<String> names = new HashSet<>(withUnknownDomain);
+        names.add(definition.name());
+        for (String host : place.domains().isEmpty() ? List.of(Claims.ANY_DOMAIN) : place.domains()) {
+            claims.at(host).stream()
+                    .filter(claim -> claim.claimant().rank().closed())
+                    .forEach(claim -> names.add(claim.claimant().application()));
+        }
+        for (String name : names) {
+            Key key = new Key(name, definition.rights());
+            boolean sameName = name.equals(definition.name());
+            if (!sameName && !definition.closes() && rivals(key).waiting().contains(definition.name())) {
+                continue;
+            }
+            Predicate<Place> replaced =
+                    old -> sameName ? !(definition.closes() && old.equals(place)) : place.covers(old);
+            update(
+                    key,
+                    places -> places.removeIf(
+                            replaced.and(old -> sources(key, old).findAny().isEmpty())),
+                    now);
+        }
+    }
+
+    /** Records the {@link Rivals} of all entries, and keeps those with the name of an entry out of their applications. */
+    void followRivals(Map<String, RegisteredApplication> applications, Instant now) {
+        withUnknownDomain.forEach(this::claim);
+        Map<Key, Rivals> found = new HashMap<>();
+        all().forEach(entry -> found.put(new Key(entry), entry.rivals()));
+        Set<Key> present = allOffered().stream().map(Offered::key).collect(Collectors.toSet());
+        requests.values().stream()
+                .flatMap(List::stream)
+                .flatMap(request -> request.routes().hosts().stream())
+                .distinct()
+                .forEach(host -> byRoute(claims.at(host)).forEach(inOrder -> addClaimants(inOrder, present, found)));
+        found.forEach((key, rivals) -> {
+            RegisteredApplication application = applications.get(key.name());
+            setRivals(key, application == null ? rivals : withOffers(rivals, key, application), now);
+        });
+        applications.values().forEach(application -> application.keepOut(rivals(application.name()), now));
+    }
+
+    /**
+     * Adds the offers of an application that are left out because of their filters or their owner. Two kinds are not added: a later version,
+     * which is a new definition, and an earlier version that protects the same routes, which a roll-back needs.
+     */
+    private Rivals withOffers(Rivals known, Key key, RegisteredApplication application) {
+        Rivals rivals = application.withoutSettled(known);
+        for (Offer offer : application.offers()) {
+            if (!offer.rights().equals(key.rights()) && rivals.waiting().contains(key.name())) {
+                // Otherwise its filters would be in force, and the owner would be left out when it returns.
+                rivals = rivals.withForeign(offer);
+            }
+        }
+        Offer decisive =
+                application.offers().size() > 1 ? application.decisiveOffer().orElse(null) : null;
+        if (decisive == null || !isProtected(application.name(), decisive)) {
+            return rivals;
+        }
+        for (Offer offer : application.offersInUse()) {
+            int age = decisive.terms().version().compareTo(offer.terms().version());
+            boolean mayRollBack = age > 0
+                    && isProtected(application.name(), offer)
+                    && offer.routes().equals(decisive.routes());
+            if (!FilterHolders.admits(decisive, offer) && age >= 0 && !mayRollBack) {
+                rivals = rivals.withWaiting(offer, decisive);
+            }
+        }
+        return rivals;
+    }
+
+    private boolean isProtected(String name, Offer offer) {
+        return offered.getOrDefault(offer.isStatic() ? StaticOffers.source(name) : offer.source(), Set.of()).stream()
+                .anyMatch(one -> one.readable() && one.key().name().equals(name));
+    }
+
+    /** For each port and path of a host, its claimants in order of priority. */
+    private static Collection<List<Claimant>> byRoute(List<RouteClaim> onHost) {
+        Map<PortPath, List<Claimant>> claimants = new HashMap<>();
+        for (RouteClaim claim : onHost) {
+            claim.paths()
+                    .forEach(path -> claimants
+                            .computeIfAbsent(new PortPath(claim.port(), path), first -> new ArrayList<>())
+                            .add(claim.claimant()));
+        }
+        return claimants.values();
+    }
+
+    /**
+     * Adds the applications that claim the same route as an entry, except the protected ones of its owner.
+     *
+     * @param present the entries whose definitions are offered
+     */
+    private void addClaimants(List<Claimant> inOrder, Set<Key> present, Map<Key, Rivals> found) {
+        for (Claimant closed :
+                inOrder.stream().filter(one -> one.rank().closed()).toList()) {
+            Key key = new Key(closed);
+            boolean behind = false;
+            for (Claimant other : inOrder) {
+                behind |= new Key(other).equals(key);
+                boolean foreign = !other.rights().equals(key.rights());
+                boolean isProtected = !places(new Key(other)).isEmpty();
+                if (other.rank().limited() != closed.rank().limited()
+                        || (isProtected && !(foreign && other.rank().closed()))) {
+                    continue;
+                }
+                // Of two protected applications, the later one waits, even after the earlier one has gone.
+                boolean waits = isProtected
+                        ? closed.compareTo(other) < 0 && !shareProtection(closed, other, inOrder)
+                        : behind || (foreign && !present.contains(key));
+                if (waits) {
+                    found.computeIfPresent(key, (same, rivals) -> rivals.withWaiting(other.application()));
+                } else if (foreign) {
+                    found.computeIfPresent(key, (same, rivals) -> rivals.withEarlier(other.application()));
+                }
+            }
+        }
+    }
+
+    /** Whether two tenants have one application with the same protection: they serve it together now, or the operator has set the filters. */
+    private boolean shareProtection(Claimant one, Claimant other, List<Claimant> all) {
+        List<Key> serving = all.stream()
+                .filter(any -> !any.rank().remembered())
+                .map(Key::new)
+                .toList();
+        return one.application().equals(other.application())
+                && (serving.containsAll(List.of(new Key(one), new Key(other)))
+                        || validator().isProtected(one.application(), null));
+    }
+
+    private OfferValidator validator() {
+        return new OfferValidator(claims.policy(), TokenDomains.NONE);
+    }
+
+    /** @return the new entry; empty if nothing has changed */
+    private Optional<ClosedPath> setRivals(Key key, Rivals rivals, Instant now) {
+        Optional<ClosedPath> next = find(key)
+                .filter(entry -> !entry.places().isEmpty() && !entry.rivals().equals(rivals))
+                .map(entry -> new ClosedPath(
+                        key.name(), key.rights(), entry.places(), nextStamp(key, now), entry.removed(), rivals));
+        return next.isPresent() && put(next.get()) ? next : Optional.empty();
+    }
+
+    /** The rivals of all entries with this name. */
+    Rivals rivals(String name) {
+        return entries.getOrDefault(name, List.of()).stream()
+                .map(ClosedPath::rivals)
+                .reduce(Rivals::and)
+                .orElse(Rivals.NONE);
+    }
+
+    /** For each waiting application, the entries whose routes it does not get. */
+    Map<String, Set<Key>> obstacles() {
+        Map<String, Set<Key>> obstacles = new HashMap<>();
+        for (ClosedPath entry : all()) {
+            for (String rival : entry.rivals().waiting()) {
+                // A protected application of the same owner is a new definition. Two tenants wait for each
+                // other only if load balancers disagree about who was first; then neither is kept out.
+                boolean passes = entries.getOrDefault(rival, List.of()).stream()
+                        .filter(own -> !own.equals(entry) && !own.places().isEmpty())
+                        .anyMatch(own -> own.rights().equals(entry.rights())
+                                || own.rivals().waiting().contains(entry.name()));
+                if (!passes) {
+                    obstacles.computeIfAbsent(rival, first -> new HashSet<>()).add(new Key(entry));
+                }
+            }
+        }
+        return obstacles;
+    }
+
+    /** Takes the last definitions of a source that is away. They may be outdated, so they reopen nothing and undo no removal. */
+    void defineAway(List<Definition> definitions, Instant now) {
+        definitions.stream()
+                .filter(one -> one.needsEntry() && !isRemoved(one.key()))
+                .forEach(one -> close(one.key(), one.place(), now));
+    }
+
+    /** A source has gone. Its entries stay. */
+    void withdraw(String source) {
+        setOffered(source, Set.of());
+    }
+
+    private void setOffered(String source, Set<Offered> next) {
+        Set<Offered> before = next.isEmpty() ? offered.remove(source) : offered.put(source, next);
+        if (!next.equals(Objects.requireNonNullElse(before, Set.of()))) {
+            changed.run();
+        }
+    }
+
+    /** The sources that are present and have a definition of a place, whether it can be read or not. */
+    private Stream<String> sources(Key key, Place place) {
+        return Stream.concat(sources(new Offered(key, place, true)), sources(new Offered(key, place, false)));
+    }
+
+    private Stream<String> sources(Offered wanted) {
+        return offered.entrySet().stream()
+                .filter(source -> source.getValue().contains(wanted))
+                .map(Map.Entry::getKey);
+    }
+
+    private Set<Offered> allOffered() {
+        return offered.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
+    }
+
+    /**
+     * The entries that {@code scrimp remove} would write. What another source serves stays recorded.
+     *
+     * @param name as the member calls it. The operator may also name the application of a tenant
+     * @param rights of the member
+     */
+    List<ClosedPath> removals(String name, Claims rights, String source, Instant now) {
+        Stream<ClosedPath> named = rights.unlimited()
+                ? entries.getOrDefault(name, List.of()).stream()
+                : all().stream()
+                        .filter(entry -> entry.rights().equals(rights)
+                                && UpstreamSpec.localName(entry.name()).equals(name));
+        List<ClosedPath> removals = new ArrayList<>();
+        named.forEach(entry -> {
+            Key key = new Key(entry);
+            List<Place> kept = entry.places().stream()
+                    .filter(place -> sources(new Offered(key, place, true)).anyMatch(other -> !other.equals(source)))
+                    .toList();
+            if (kept.size() < entry.places().size()) {
+                removals.add(
+                        new ClosedPath(entry.name(), entry.rights(), kept, nextStamp(key, now), true, Rivals.NONE));
+            }
+        });
+        return removals;
+    }
+
+    /** Whether a source that is present still has a definition for this entry that cannot be read. */
+    boolean hasUnreadableDefinition(ClosedPath entry) {
+        Key key = new Key(entry);
+        return offered.values().stream()
+                .flatMap(Set::stream)
+                .anyMatch(one -> !one.readable() && one.key().equals(key));
+    }
+
+    /**
+     * Takes entries of an earlier run, of another load balancer, or of {@link #removals}.
+     *
+     * @return those that were newer than the known ones
+     */
+    List<ClosedPath> merge(List<ClosedPath> others, Instant now) {
+        List<ClosedPath> taken = new ArrayList<>();
+        for (ClosedPath other : others) {
+            boolean newer = find(new Key(other))
+                    .map(known -> ClosedPath.OLDEST_FIRST.compare(other, known) > 0)
+                    .orElse(true);
+            if (newer && put(other)) {
+                taken.add(other);
+            } else if (!newer && !isRemoved(new Key(other))) {
+                // A load balancer that has started later cannot tell which definition was first.
+                Key key = new Key(other);
+                setRivals(key, rivals(key).and(other.rivals()), now).ifPresent(taken::add);
+            }
+        }
+        if (!taken.isEmpty()) {
+            // The other load balancer may not see all definitions, and a removal may have made room.
+            allOffered().stream()
+                    .filter(one -> !isRemoved(one.key()))
+                    .forEach(one -> close(one.key(), one.place(), now));
+        }
+        return taken;
+    }
+
+    List<ClosedPath> all() {
+        return entries.values().stream().flatMap(List::stream).toList();
+    }
+
+    /** The entries that another load balancer cannot learn from the sources that are present. */
+    List<ClosedPath> toShare() {
+        Set<Offered> present = allOffered();
+        return all().stream()
+                .filter(entry -> entry.places().isEmpty()
+                        || entry.removed()
+                        || !entry.rivals().equals(Rivals.NONE)
+                        || !isDefined(entry, present))
+                .toList();
+    }
+
+    private static boolean isDefined(ClosedPath entry, Set<Offered> present) {
+        return entry.places().stream().allMatch(place -> present.contains(new Offered(new Key(entry), place, true)));
+    }
+
+    private Optional<ClosedPath> find(Key key) {
+        return entries.getOrDefault(key.name(), List.of()).stream()
+                .filter(entry -> entry.rights().equals(key.rights()))
+                .findFirst();
+    }
+
+    private List<Place> places(Key key) {
+        return find(key).map(ClosedPath::places).orElse(List.of());
+    }
+
+    private Rivals rivals(Key key) {
+        return find(key).map(ClosedPath::rivals).orElse(Rivals.NONE);
+    }
+
+    private boolean isRemoved(Key key) {
+        return find(key).filter(ClosedPath::removed).isPresent();
+    }
+
+    private long nextStamp(Key key, Instant now) {
+        return Math.max(
+                now.toEpochMilli(), find(key).map(ClosedPath::stampMillis).orElse(0L) + 1);
+    }
+
+    private void close(Key key, Place place, Instant now) {
+        update(key, places -> places.add(place), now);
+    }
+
+    /** @param change returns whether the entry has to be written */
+    private void update(Key key, Predicate<Set<Place>> change, Instant now) {
+        Set<Place> places = new HashSet<>(places(key));
+        if (change.test(places)) {
+            put(new ClosedPath(key.name(), key.rights(), List.copyOf(places), nextStamp(key, now), false, rivals(key)));
+        }
+    }
+
+    /** @return false if there is no room for it */
+    private boolean put(ClosedPath entry) {
+        Optional<ClosedPath> before = find(new Key(entry));
+        int growth = closedRoutes(entry) - before.map(ClosedPaths::closedRoutes).orElse(0);
+        if (growth > 0 && growth > room(entry.rights())) {
+            return false;
+        }
+        before.ifPresent(old -> count(old, -1));
+        count(entry, 1);
+        while (reopenedRoutes > MAX_REOPENED) {
+            count(
+                    all().stream()
+                            .filter(known -> known.places().isEmpty())
+                            .min(ClosedPath.OLDEST_FIRST)
+                            .orElseThrow(),
+                    -1);
+        }
+        claim(entry.name());
+        changed.run();
+        return true;
+    }
+
+    private static int closedRoutes(ClosedPath entry) {
+        return entry.places().isEmpty() ? 0 : entry.routes();
+    }
+
+    private int room(Claims rights) {
+        int own = routesByOwner.getOrDefault(rights, 0);
+        if (rights.unlimited()) {
+            return MAX_ROUTES_OF_OPERATOR - own;
+        }
+        int ofTenants = routesByOwner.entrySet().stream()
+                .filter(owner -> !owner.getKey().unlimited())
+                .mapToInt(Map.Entry::getValue)
+                .sum();
+        return Math.min(MAX_ROUTES_PER_TENANT - own, MAX_ROUTES_OF_TENANTS - ofTenants);
+    }
+
+    /** @param sign 1 adds the entry, and -1 removes it */
+    private void count(ClosedPath entry, int sign) {
+        List<ClosedPath> ofName = new ArrayList<>(entries.getOrDefault(entry.name(), List.of()));
+        if (sign > 0) {
+            ofName.add(entry);
+        } else {
+            ofName.remove(entry);
+        }
+        entries.compute(entry.name(), (name, old) -> ofName.isEmpty() ? null : List.copyOf(ofName));
+        withUnknownDomain.remove(entry.name());
+        if (ofName.stream().flatMap(known -> known.places().stream()).anyMatch(Place::hasUnknownDomain)) {
+            withUnknownDomain.add(entry.name());
+        }
+        int routes = sign * entry.routes();
+        if (entry.places().isEmpty()) {
+            reopenedRoutes += routes;
+        } else {
+            routesByOwner.merge(entry.rights(), routes, (sum, more) -> sum + more == 0 ? null : sum + more);
+        }
+    }
+
+    private void claim(String name) {
+        OfferValidator validator = validator();
+        List<RouteClaim.Request> next = new ArrayList<>();
+        for (ClosedPath entry : entries.getOrDefault(name, List.of())) {
+            Claimant.Rank rank =
+                    entry.rights().unlimited() ? Claimant.Rank.TRUSTED_CLOSED : Claimant.Rank.LIMITED_CLOSED;
+            for (Place place : entry.places()) {
+                for (Place known : resolve(place, entry.rights())) {
+                    next.add(new RouteClaim.Request(rank, entry.rights(), validator.routes(known, entry.rights())));
+                }
+            }
+        }
+        List<RouteClaim.Request> before = requests.getOrDefault(name, List.of());
+        if (!next.equals(before)) {
+            claims.replaceClosed(name, before, next);
+            requests.compute(name, (same, old) -> next.isEmpty() ? null : next);
+        }
+    }
+
+    /** Replaces an unknown domain with the sites of the owner. */
+    private List<Place> resolve(Place place, Claims rights) {
+        if (!place.hasUnknownDomain()) {
+            return List.of(place);
+        }
+        Place unknown = place.withDomains(List.of(Application.UNKNOWN_DOMAIN));
+        return Stream.of(unknown.withDomains(sites(rights, unknown)), place.withDomains(place.knownDomains()))
+                .filter(part -> !part.domains().isEmpty() && part.canFallThrough())
+                .toList();
+    }
+
+    /** The hosts at which a place with an unknown domain is closed: the default host, and those where its owner serves one of its paths. */
+    private List<String> sites(Claims rights, Place place) {
+        Predicate<RouteClaim> getsPath = claim -> claim.kind() == RouteSet.Kind.HTTP
+                && !claim.claimant().rank().closed()
+                && claim.claimant().rights().equals(rights)
+                && claim.paths().stream()
+                        .anyMatch(prefix -> place.paths().stream().anyMatch(path -> path.startsWith(prefix)));
+        List<String> hosts = new ArrayList<>(List.of(Claims.ANY_DOMAIN));
+        claims.hosts().forEach((host, onHost) -> {
+            if (onHost.stream().anyMatch(getsPath)) {
+                hosts.add(host);
+            }
+        });
+        return hosts;
+    }
+
+    /** Says which applications are closed and how to reopen them, and which are beyond the limits. */
+    List<ProblemFinder.Finding> findings(
+            RouteAssignment assignment, Map<String, RegisteredApplication> applications, Instant now) {
+        nextReport = Optional.empty();
+        Set<Offered> present = allOffered();
+        Set<ProblemFinder.Finding> findings = new LinkedHashSet<>();
+        Map<Claims, Integer> reported = new HashMap<>();
+        for (ClosedPath entry : all()) {
+            String name = entry.name();
+            Optional<String> route =
+                    assignment.closedRoute(name).or(() -> rememberedRoute(applications.get(name), now));
+            if (route.isPresent()
+                    && !isDefined(entry, present)
+                    && reported.merge(entry.rights(), 1, Integer::sum) <= MAX_REPORTED) {
+                String reason = hasUnreadableDefinition(entry)
+                        ? "its definition cannot be used: correct the definition, or delete it and"
+                        : "it was protected or its definition could not be read: define the application again, or";
+                findings.add(warning(
+                        name,
+                        route.get() + " answers 503, because " + reason + " run 'scrimp remove " + name
+                                + "' to leave its requests to other applications",
+                        "closed",
+                        name + " stays closed"));
+            }
+        }
+        Map<Claims, Set<String>> unrecorded = new LinkedHashMap<>();
+        present.stream()
+                .filter(one -> !isRemoved(one.key()) && !places(one.key()).contains(one.place()))
+                .forEach(one -> unrecorded
+                        .computeIfAbsent(one.key().rights(), owner -> new TreeSet<>())
+                        .add(one.key().name()));
+        unrecorded.values().stream()
+                .map(List::copyOf)
+                .forEach(names -> findings.add(warning(
+                        names.get(0),
+                        "the limit of closed paths is reached, so those of " + OfferValidator.listed(names)
+                                + " would fall to another application: run 'scrimp remove' for applications that are gone",
+                        "unrecorded",
+                        "The paths of " + names.get(0) + " would not stay closed")));
+        return List.copyOf(findings);
+    }
+
+    /** A route of an application that has been without a backend for longer than a restart takes. */
+    private Optional<String> rememberedRoute(@Nullable RegisteredApplication application, Instant now) {
+        if (application == null || !application.isOnlyRemembered()) {
+            return Optional.empty();
+        }
+        Instant due = Objects.requireNonNull(application.rememberedSince()).plus(REPORT_AFTER);
+        if (due.isAfter(now)) {
+            nextReport = nextReport.filter(due::isAfter).or(() -> Optional.of(due));
+            return Optional.empty();
+        }
+        return application.routes().stream().findFirst();
+    }
+
+    /** When {@link #findings} has to be called again, because an application will then have been away for long enough to be reported. */
+    Optional<Instant> nextReport() {
+        return nextReport;
+    }
+
+    private static ProblemFinder.Finding warning(String name, String message, String condition, String summary) {
+        return new ProblemFinder.Finding(
+                Subject.application(name),
+                message,
+                null,
+                problem -> problem.warning().called(condition, summary));
+    }
+}

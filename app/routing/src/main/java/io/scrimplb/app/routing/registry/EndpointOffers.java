@@ -1,0 +1,110 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.Branch;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Role;
+import java.net.InetSocketAddress;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * Makes one offer of the endpoints and versions that a member announces of an application, and refuses loops in a tree.
+ *
+ * <p>Loops are found as in BGP (RFC 4271, 9.1.2), by the path that an announcement came. Each load balancer passes on only its
+ * longest path, with itself at the end. That is enough: around a loop the path would grow at every step, so one of the load
+ * balancers finds itself in it. Not thread-safe.
+ */
+final class EndpointOffers {
+
+    private Set<String> ownCluster = Set.of();
+
+    /** Takes the load balancers of this cluster from a view. */
+    void view(ClusterView view) {
+        ownCluster = view.members().stream()
+                .filter(member -> member.role() == Role.LOAD_BALANCER)
+                .map(Branch::nameOf)
+                .collect(Collectors.toSet());
+    }
+
+    /**
+     * @param entries what the member announces with the same name; not empty. The protocol and the listen port of the first one count
+     * @param check makes the offer for one of them
+     */
+    Offer join(List<Application> entries, Function<Application, Offer> check) {
+        Offer first = check.apply(entries.get(0));
+        RouteSet routes = first.routes();
+        Set<String> refusals = new LinkedHashSet<>();
+        Set<ApplicationVersion> versions = new HashSet<>();
+        Map<InetSocketAddress, Offer.Entry> accepted = new LinkedHashMap<>();
+        for (int i = 0; i < entries.size(); i++) {
+            Offer offer = i == 0 ? first : check.apply(entries.get(i));
+            Branch branch = offer.terms().branch();
+            if (branch != null && !Collections.disjoint(branch.path(), ownCluster)) {
+                return loop(first, branch);
+            }
+            if (refusals.size() < ProblemFinder.MAX_PROBLEMS_PER_MEMBER) {
+                refusals.addAll(offer.refusals());
+            }
+            if (offer.endpoints().isEmpty()) {
+                continue;
+            }
+            if (offer.protocol() != first.protocol() || offer.isChild() != first.isChild()) {
+                refusals.add(first.source() + " offers it with several protocols; only "
+                        + first.protocol().label() + " is used");
+            } else if (versions.size() == Branch.MAX_VERSIONS
+                    && !versions.contains(offer.terms().version())) {
+                refusals.add(first.source() + " offers more than " + Branch.MAX_VERSIONS
+                        + " versions; the others are left out");
+            } else {
+                versions.add(offer.terms().version());
+                offer.endpoints().forEach(at -> accepted.putIfAbsent(at, new Offer.Entry(at, offer.terms())));
+                Optional<RouteSet> both = routes.with(offer.routes());
+                routes = both.orElse(routes);
+                if (both.isEmpty()) {
+                    refusals.add(
+                            first.source()
+                                    + " offers it with different routes, and only some are used: give all its endpoints the same domains, paths and listen-port");
+                }
+            }
+        }
+        List<Offer.Entry> all = List.copyOf(accepted.values());
+        return new Offer(
+                first.source(),
+                first.protocol(),
+                first.usable(),
+                List.copyOf(accepted.keySet()),
+                routes,
+                first.rights(),
+                all.isEmpty() ? first.terms() : all.get(0).terms(),
+                List.copyOf(refusals),
+                all.size() == 1 ? List.of() : all);
+    }
+
+    private Offer loop(Offer offer, Branch branch) {
+        String round = branch.path().stream()
+                .dropWhile(name -> !ownCluster.contains(name))
+                .collect(Collectors.joining(" > "));
+        String refusal = offer.source() + " would make a loop (" + round
+                + " > here) and is left out: remove parents from one of these load balancers";
+        return new Offer(
+                offer.source(),
+                offer.protocol(),
+                false,
+                List.of(),
+                RouteSet.NONE,
+                offer.rights(),
+                offer.terms(),
+                List.of(refusal),
+                List.of());
+    }
+}

@@ -1,0 +1,494 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.app.core.certificates.PemException;
+import io.scrimplb.app.core.config.ApplicationSettings;
+import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.VersionRange;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Branch;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.PortRange;
+import io.scrimplb.membership.wire.ApplicationRules;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.LocalContent;
+import io.scrimplb.proxy.spec.PathPrefix;
+import io.scrimplb.proxy.spec.RespondSpec;
+import io.scrimplb.proxy.spec.RewriteSpec;
+import io.scrimplb.proxy.spec.SpecValidator;
+import io.scrimplb.proxy.spec.TunnelAddress;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns announced applications into offers. Checks what they ask for against the operator's policy and the member's
+ * join token. Announcements come from others, so every name, domain and path is checked here, even if something checked
+ * it before: nothing malformed reaches a spec, a metric label or a log line.
+ */
+final class OfferValidator {
+    /** Certificate authorities check domains below this path (RFC 8555, 8.3). */
+    private static final String CHALLENGES = "/.well-known/acme-challenge";
+
+    /** Names listed in one message; the others are only counted. */
+    private static final int MAX_LISTED = 3;
+
+    private static final int MIN_WEIGHT = 0;
+    static final int MAX_WEIGHT = 1_000;
+    private static final Set<String> LOCAL_HOSTS = Set.of("localhost", "127.0.0.1");
+    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
+    private static final int MAX_DOMAIN_LENGTH = 253;
+    private static final Pattern IPV6_DOMAIN = Pattern.compile("\\[[0-9a-f:.]{2,45}]");
+    private static final Pattern PATH = Pattern.compile("/[\\x21-\\x7e]{0,1023}");
+
+    /** Texts of settings whose result is kept. Most backends of an application announce the same. */
+    private static final int MAX_KNOWN = 256;
+
+    /** Heap for them. They may be of offers that were refused, so no quota counts them. */
+    private static final int MAX_KNOWN_BYTES = 512 * 1024;
+
+    private final ClaimPolicy policy;
+    private final TokenDomains tokens;
+    /** By text. Also saves the memory for equal settings. */
+    private final Map<SettingsText, ReadSettings> known = new HashMap<>();
+
+    private long knownBytes;
+
+    /** @param application its name if the operator decided something about just this application, else empty */
+    private record SettingsText(
+            String application, @Nullable String own) {}
+
+    /** @param faults why some of the settings are not used, one line each */
+    private record ReadSettings(Optional<ApplicationSettings> settings, List<String> faults) {}
+
+    OfferValidator(ClaimPolicy policy, TokenDomains tokens) {
+        this.tokens = tokens;
+        this.policy = policy;
+    }
+
+    static boolean isValidName(String name) {
+        return NAME.matcher(name).matches() || ApplicationRules.isQualifiedName(name);
+    }
+
+    /** What an announced application is called here; see {@link ApplicationNames}. */
+    String name(Application application, Claims rights) {
+        if (rights.unlimited()) {
+            return UpstreamSpec.localName(application.name());
+        }
+        RouteSet routes = routes("", application.protocol(), new Request(application, rights), new ArrayList<>());
+        return policy.names().ofTenant(application, rights, routes, defaultPort(application.protocol()));
+    }
+
+    /**
+     * Checks an application that a member announced.
+     *
+     * @param name as in {@link #name}
+     * @param verdict address of the application, or why it is refused
+     * @param rights what the member's join token allows; unlimited without a token
+     */
+    Offer announced(
+            String source, String name, Application application, EndpointAddressRules.Verdict verdict, Claims rights) {
+        List<String> refusals = new ArrayList<>();
+        InetSocketAddress endpoint = verdict.address();
+        Optional<ConnectionTerms> connection = connection(source, application.options(), refusals);
+        String own = application.options().settings();
+
+        Optional<ApplicationSettings> settings = settings(source, name, own, refusals);
+        Request request = new Request(application, rights);
+        Optional<String> foreign = rights.unlimited() ? Optional.empty() : foreignHost(source, own, endpoint, rights);
+        if (foreign.isPresent()) {
+            refusals.add(
+                    source + " rewrites the host to " + printable(foreign.get())
+                            + "; its endpoint is left out: use a domain of its join token, or localhost with \"tunnel\": \"on\"");
+            settings = Optional.empty();
+        }
+        if (!application.hasPort()
+                && application.endpoint() == null
+                && settings.filter(all -> all.filters().stream().noneMatch(RespondSpec.class::isInstance))
+                        .isPresent()) {
+            refusals.add(source
+                    + " has no application-port, and no filter that responds to all requests: add one of the two");
+        }
+        if (verdict.refusal() != null) {
+            refusals.add("the address of " + source + " " + verdict.refusal()
+                    + "; its endpoint is left out: "
+                    + (application.host() != null
+                            ? "use an address that this load balancer can reach, or set tunnel to on there"
+                            : "correct " + (LeasedApplication.isId(source) ? "address" : "advertise-address")
+                                    + " or application-port there"));
+        }
+        Branch branch = application.branch();
+        return offer(
+                source,
+                application.protocol(),
+                endpoint == null || connection.isEmpty() || settings.isEmpty() ? List.of() : List.of(endpoint),
+                request,
+                new Offer.Terms(
+                        branch == null ? weight(application.weight()) : branch.weight(),
+                        ApplicationVersion.of(application.name(), application.version()),
+                        ranges(application.options()),
+                        connection.orElse(ConnectionTerms.DEFAULT),
+                        settings,
+                        own,
+                        application.listenPort(),
+                        branch,
+                        application.endpointName(),
+                        content(application.options())),
+                refusals);
+    }
+
+    /**
+     * A host in a tenant's {@code rewrite} that it may not use. With it, the tenant could reach other sites of a shared server from the load
+     * balancer's address. Through its own tunnel it reaches only what it could reach itself.
+     */
+    private Optional<String> foreignHost(
+            String source, @Nullable String own, @Nullable InetSocketAddress endpoint, Claims rights) {
+        List<FilterSpec> filters = new ArrayList<>(filters(source, own));
+        filters.removeAll(filters(source, null));
+        boolean local = endpoint != null
+                && (TunnelAddress.is(endpoint.getAddress())
+                        || endpoint.getAddress().isLoopbackAddress());
+        return filters.stream()
+                .map(filter -> filter.unconditional() instanceof RewriteSpec rewrite
+                        ? rewrite.host().replaceFirst(":[0-9]+$", "")
+                        : "")
+                .filter(host -> !host.isEmpty()
+                        && !(LOCAL_HOSTS.contains(host)
+                                ? local
+                                : rights.allowsDomain(host)
+                                        && policy.allowsDomain(host)
+                                        && !tokens.isOutranked(rights, host)))
+                .findFirst();
+    }
+
+    private List<FilterSpec> filters(String source, @Nullable String own) {
+        return settings(source, "", own, new ArrayList<>())
+                .map(ApplicationSettings::filters)
+                .orElse(List.of());
+    }
+
+    /** Checks an application from the load balancer's own file. It needs no permission, but has to be well-formed. */
+    Offer fromFile(StaticApplication application) {
+        List<String> refusals = new ArrayList<>();
+        List<InetSocketAddress> endpoints = new ArrayList<>();
+        for (InetSocketAddress address : new LinkedHashSet<>(application.addresses())) {
+            if (address.isUnresolved()) {
+                refusals.add("static-backends: " + printable(address.getHostString())
+                        + " could not be resolved; that endpoint is left out: correct the address, or the name server");
+            } else {
+                endpoints.add(address);
+            }
+        }
+        Optional<ConnectionTerms> connection = connection("static-backends", application.options(), refusals);
+        String own = application.options().settings();
+        Optional<ApplicationSettings> settings = settings("static-backends", application.name(), own, refusals);
+        return offer(
+                Offer.STATIC,
+                application.protocol(),
+                connection.isEmpty() || settings.isEmpty() ? List.of() : endpoints,
+                new Request(
+                        application.listenPort(), application.domains(), application.paths(), true, Claims.UNLIMITED),
+                new Offer.Terms(
+                        weight(application.weight()),
+                        ApplicationVersion.of(application.name(), application.version()),
+                        ranges(application.options()),
+                        connection.orElse(ConnectionTerms.DEFAULT),
+                        settings,
+                        own,
+                        application.listenPort(),
+                        null,
+                        "",
+                        content(application.options())),
+                refusals);
+    }
+
+    private static Optional<LocalContent> content(ApplicationOptions options) {
+        return Optional.ofNullable(options.content())
+                .map(content -> new LocalContent(content.id(), content.substitutes()));
+    }
+
+    /**
+     * Empty if the application's certificate authorities cannot be read: without them any certificate would be trusted.
+     */
+    private static Optional<ConnectionTerms> connection(
+            String source, ApplicationOptions options, List<String> refusals) {
+        try {
+            return Optional.of(ConnectionTerms.of(options));
+        } catch (PemException e) {
+            refusals.add(source + " names a ca for backend-tls that " + e.getMessage()
+                    + "; its endpoint is left out: correct that file there");
+            return Optional.empty();
+        }
+    }
+
+    /** Empty if its filters cannot be read: they may protect the application. */
+    private Optional<ApplicationSettings> settings(
+            String source, String application, @Nullable String own, List<String> refusals) {
+        if (known.size() >= MAX_KNOWN || knownBytes > MAX_KNOWN_BYTES) {
+            knownBytes = 0;
+            known.clear();
+        }
+        String decided = policy.defaults().decides(application) ? application : "";
+        ReadSettings read = known.computeIfAbsent(new SettingsText(decided, own), text -> {
+            knownBytes += ApplicationCost.settings(own);
+            List<String> faults = new ArrayList<>();
+            return new ReadSettings(
+                    policy.defaults().of(text.application(), text.own(), faults::add),
+                    faults.stream().limit(MAX_LISTED).toList());
+        });
+        Optional<ApplicationSettings> settings = read.settings();
+        String consequence = settings.isPresent()
+                ? "; this load balancer's default is used"
+                : "; its endpoint is left out, since filters may protect it: correct them there, or update this load"
+                        + " balancer";
+        read.faults().forEach(fault -> refusals.add(source + " sets " + fault + consequence));
+        return settings;
+    }
+
+    private static List<VersionRange> ranges(ApplicationOptions options) {
+        return options.compatibleWith().isEmpty()
+                ? List.of()
+                : options.compatibleWith().stream().map(VersionRange::new).toList();
+    }
+
+    private static int weight(int wanted) {
+        return Math.max(MIN_WEIGHT, Math.min(MAX_WEIGHT, wanted));
+    }
+
+    /**
+     * Routes that an application asks for.
+     *
+     * @param permitted whether the operator asks for them, so that no permission is needed
+     * @param rights what the member's join token allows
+     */
+    private record Request(
+            @Nullable Integer listenPort, List<String> domains, List<String> paths, boolean permitted, Claims rights) {
+        Request(Application announced, Claims rights) {
+            this(announced.listenPort(), announced.domains(), announced.paths(), false, rights);
+        }
+
+        boolean isUsableAs(ApplicationProtocol protocol) {
+            return protocol != ApplicationProtocol.TLS || !domains.isEmpty();
+        }
+    }
+
+    /** Applications that speak TLS themselves get the https port. */
+    private int defaultPort(ApplicationProtocol protocol) {
+        return protocol == ApplicationProtocol.TLS ? policy.tls().httpsPort() : policy.defaultListenPort();
+    }
+
+    /** The routes of a place that an owner may have. */
+    RouteSet routes(ClosedPath.Place place, Claims rights) {
+        Request request = new Request(place.listenPort(), place.domains(), place.paths(), place.permitted(), rights);
+        return routes("", place.protocol(), request, new ArrayList<>());
+    }
+
+    /**
+     * Whether an application has protection that another one may lack. Settings that cannot be read count as protection.
+     *
+     * @param own the settings that it sets itself; null for none
+     */
+    boolean isProtected(String name, @Nullable String own) {
+        List<FilterSpec> common = policy.defaults().settings().filters();
+        return settings("", name, own, new ArrayList<>())
+                .map(settings -> settings.filters().stream()
+                        .anyMatch(filter ->
+                                !common.contains(filter) && ApplicationSettings.outlastsItsApplication(filter)))
+                .orElse(true);
+    }
+
+    /** The routes that an application may have. */
+    private RouteSet routes(String source, ApplicationProtocol protocol, Request request, List<String> refusals) {
+        int asked = request.listenPort() == null ? defaultPort(protocol) : request.listenPort();
+        // The redirect port sends every request to https, so the application is reached there.
+        boolean moved = !protocol.takesWholePort() && policy.tls().movesToHttps(asked);
+        int port = moved ? policy.tls().httpsPort() : asked;
+        RouteSet routes = RouteSet.NONE;
+        if (!request.isUsableAs(protocol)) {
+            refusals.add(
+                    source + " offers it as tls without domains, which are needed to tell its connections from those of"
+                            + " others; it is left out");
+        } else if (port < 0 || port > 65_535) {
+            refusals.add(source + " asks for port " + port + ", which does not exist");
+        } else if (!request.permitted() && !policy.allowsPort(port)) {
+            refusals.add(
+                    source + asks(request, asked, port)
+                            + ", which is not in allowed-listen-ports of this load balancer; it is not opened: add it there and run 'scrimp reload', or choose another listen-port");
+        } else if (!request.rights().allowsPort(port)) {
+            refusals.add(source + asks(request, asked, port) + ", which its join token does not allow ("
+                    + listed(request.rights().ports().stream()
+                            .map(PortRange::toString)
+                            .toList())
+                    + "); it is not opened");
+        } else if (protocol.takesWholePort()) {
+            routes = whole(source, port, protocol, request.rights(), refusals);
+        } else if (protocol == ApplicationProtocol.TLS) {
+            routes = RouteSet.passthrough(port, hosts(source, request, refusals));
+        } else {
+            routes = http(source, port, request, refusals);
+        }
+        return routes;
+    }
+
+    private Offer offer(
+            String source,
+            ApplicationProtocol protocol,
+            List<InetSocketAddress> endpoints,
+            Request request,
+            Offer.Terms terms,
+            List<String> refusals) {
+        RouteSet routes = routes(source, protocol, request, refusals);
+        Optional<String> pattern =
+                request.paths().stream().filter(PathPrefix::isPattern).findFirst();
+        pattern.ifPresent(path -> refusals.add(source + " claims the pattern " + printable(path)
+                + ", but paths are plain prefixes; its endpoint is left out: write \""
+                + printable(PathPrefix.beforePattern(path)) + "\" there"));
+        return new Offer(
+                source,
+                protocol,
+                request.isUsableAs(protocol),
+                pattern.isPresent() ? List.of() : List.copyOf(endpoints),
+                routes,
+                request.rights(),
+                terms,
+                List.copyOf(refusals),
+                List.of());
+    }
+
+    private static String asks(Request request, int asked, int port) {
+        if (asked != port) {
+            return " asks for port " + asked + ", which only redirects to https, and would be reached at port " + port;
+        }
+        return (request.listenPort() == null ? " gets the default port " : " asks for port ") + port;
+    }
+
+    private static RouteSet whole(
+            String source, int port, ApplicationProtocol protocol, Claims rights, List<String> refusals) {
+        if (rights.allowsWholePort(port)) {
+            return RouteSet.whole(ListenPort.of(port, protocol));
+        }
+        refusals.add(source + " offers it as " + protocol.label()
+                + ", which answers for any host, and its join token allows only "
+                + listed(rights.domains()) + "; port " + port + " is not opened: "
+                + (rights.namesPorts() ? "use another port than 80 and 443" : "use a token with --ports " + port));
+        return RouteSet.NONE;
+    }
+
+    /** The requested hosts that it may have. */
+    private Set<String> hosts(String source, Request request, List<String> refusals) {
+        Set<String> hosts = new LinkedHashSet<>();
+        List<String> malformed = new ArrayList<>();
+        List<String> forbidden = new ArrayList<>();
+        List<String> beyondToken = new ArrayList<>();
+        List<String> ofOthers = new ArrayList<>();
+        for (String domain : request.domains().isEmpty() ? List.of("*") : request.domains()) {
+            String host = domain.toLowerCase(Locale.ROOT);
+            host = host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
+            if (!isDomain(host)) {
+                malformed.add(domain);
+            } else if (!request.permitted() && !policy.allowsDomain(host)) {
+                forbidden.add(called(host));
+            } else if (!request.rights().allowsDomain(host)) {
+                beyondToken.add(called(host));
+            } else if (tokens.isOutranked(request.rights(), host)) {
+                ofOthers.add(host);
+            } else {
+                hosts.add(host);
+            }
+        }
+        if (!malformed.isEmpty()) {
+            refusals.add(source + " claims invalid domains: " + listed(malformed));
+        }
+        if (!forbidden.isEmpty()) {
+            refusals.add(source + " claims " + listed(forbidden)
+                    + ", not in allowed-domains of this load balancer; not routed");
+        }
+        if (!beyondToken.isEmpty()) {
+            refusals.add(source + " claims " + listed(beyondToken) + ", which its join token does not allow ("
+                    + listed(request.rights().domains()) + "); not routed");
+        }
+        if (!ofOthers.isEmpty()) {
+            refusals.add(
+                    source + " claims " + listed(ofOthers)
+                            + ", which belongs to a more specific token; not routed: join with a token that names it, or have the other token revoked");
+        }
+        return hosts;
+    }
+
+    private static boolean isDomain(String host) {
+        return host.startsWith("[")
+                ? IPV6_DOMAIN.matcher(host).matches()
+                : host.length() <= MAX_DOMAIN_LENGTH && SpecValidator.isHost(host);
+    }
+
+    private RouteSet http(String source, int port, Request request, List<String> refusals) {
+        Set<String> hosts = hosts(source, request, refusals);
+        SortedSet<String> paths = new TreeSet<>();
+        List<String> malformed = new ArrayList<>();
+        for (String path : request.paths().isEmpty() ? List.of("/") : request.paths()) {
+            String prefix = withoutTrailingSlash(path);
+            if (PathPrefix.isPattern(path)) {
+                // Otherwise another application would get these requests, without the filters of this one.
+                prefix = PathPrefix.beforePattern(path);
+            }
+            if (!PATH.matcher(path).matches()) {
+                malformed.add(path);
+            } else if (!request.permitted() && (prefix.equals(CHALLENGES) || prefix.startsWith(CHALLENGES + "/"))) {
+                refusals.add(source + " claims " + printable(path)
+                        + ", which certificate authorities use to check domains; only static-backends of the"
+                        + " load balancer may have it");
+            } else {
+                paths.add(prefix);
+            }
+        }
+        if (!malformed.isEmpty()) {
+            refusals.add(source + " claims invalid paths: " + listed(malformed));
+        }
+        return RouteSet.http(port, hosts, List.copyOf(paths));
+    }
+
+    private static String called(String host) {
+        return host.equals(Claims.ANY_DOMAIN) ? "'any host'" : host;
+    }
+
+    /** Prefixes match whole segments, so {@code /api/} and {@code /api} are the same claim. */
+    private static String withoutTrailingSlash(String path) {
+        int end = path.length();
+        while (end > 1 && path.charAt(end - 1) == '/') {
+            end--;
+        }
+        return path.substring(0, end);
+    }
+
+    /** The first few names, safe for a log line. */
+    static String listed(List<String> names) {
+        StringBuilder text = new StringBuilder();
+        for (String name : names.subList(0, Math.min(MAX_LISTED, names.size()))) {
+            text.append(text.isEmpty() ? "" : ", ").append(printable(name));
+        }
+        int rest = names.size() - MAX_LISTED;
+        return rest > 0 ? text + " and " + rest + " more" : text.toString();
+    }
+
+    /** Makes text from others safe for a log line: visible ASCII, at most 64 characters. */
+    static String printable(String text) {
+        StringBuilder clean = new StringBuilder();
+        for (int i = 0; i < Math.min(text.length(), 64); i++) {
+            char c = text.charAt(i);
+            clean.append(c >= ' ' && c < 0x7f ? c : '?');
+        }
+        return text.length() > 64 ? clean + "…" : clean.toString();
+    }
+}

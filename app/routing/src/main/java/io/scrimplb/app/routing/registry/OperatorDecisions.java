@@ -1,0 +1,64 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.app.model.application.EndpointOverride;
+import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.proxy.spec.MaintenanceSpec;
+import java.net.InetSocketAddress;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * What operators decided about endpoints, members and maintenance, at one moment. Immutable.
+ *
+ * @param members states of members by handle, without enabled ones
+ * @param now a maintenance that ended before does not count
+ */
+record OperatorDecisions(SharedConfig shared, Map<String, AdminState> members, Instant now) {
+    static final OperatorDecisions NONE = new OperatorDecisions(SharedConfig.EMPTY, Map.of(), Instant.EPOCH);
+
+    static OperatorDecisions of(SharedConfig shared, MemberTable table, Instant now) {
+        Map<String, AdminState> members = new HashMap<>();
+        if (!shared.members().isEmpty()) {
+            Stream.concat(table.present().stream(), table.away().stream()).forEach(known -> {
+                AdminState state = shared.member(known.name(), known.handle);
+                if (state != AdminState.ENABLED) {
+                    members.put(known.handle, state);
+                }
+            });
+        }
+        return new OperatorDecisions(shared, Map.copyOf(members), now);
+    }
+
+    AdminState state(String application, Offer offer, InetSocketAddress endpoint) {
+        return decision(application, endpoint).state().or(members.getOrDefault(offer.source(), AdminState.ENABLED));
+    }
+
+    int weight(String application, Offer offer, InetSocketAddress endpoint) {
+        return decision(application, endpoint).weight().orElse(offer.terms().weight());
+    }
+
+    private EndpointOverride decision(String application, InetSocketAddress endpoint) {
+        SharedConfig.ApplicationOverride decision = shared.application(application);
+        // There may be thousands of endpoints, and few are decided about.
+        return decision.endpoints().isEmpty() ? EndpointOverride.NONE : decision.endpoint(AddressText.of(endpoint));
+    }
+
+    /** The maintenance of an application; empty if there is none now. */
+    Optional<MaintenanceSpec> maintenance(String application) {
+        return shared.application(application).maintenance(now);
+    }
+
+    /** When the next maintenance ends by itself. */
+    Optional<Instant> maintenanceEnd() {
+        return shared.applications().values().stream()
+                .flatMap(application -> application.maintenance().flatMap(MaintenanceSpec::until).stream())
+                .filter(now::isBefore)
+                .min(Comparator.naturalOrder());
+    }
+}

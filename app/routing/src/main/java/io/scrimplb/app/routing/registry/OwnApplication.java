@@ -1,0 +1,68 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.app.core.certificates.PemException;
+import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.core.config.ApplicationSettings;
+import io.scrimplb.membership.Application;
+import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.HeadersSpec;
+import io.scrimplb.proxy.spec.RewriteSpec;
+import io.scrimplb.proxy.spec.SiteSpec;
+import io.scrimplb.proxy.spec.TunnelAddress;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+
+/** What a load balancer will make of an application that this backend announces, so that the backend can check it in the same way. */
+public final class OwnApplication {
+    private static final int HTTPS_PORT = 443;
+
+    private OwnApplication() {}
+
+    /** Why no application can have an address, as in "its address ..."; empty if one can. */
+    public static Optional<String> reserved(InetAddress host) {
+        return TunnelAddress.is(host)
+                ? Optional.of("is " + host.getHostAddress() + ", which stands for the tunnel of another backend")
+                : EndpointAddressRules.reserved(host);
+    }
+
+    /**
+     * The upstream of an application, named by its identity, with one endpoint and the application's own settings. Does not contain the defaults of the load
+     * balancers, which a backend does not know.
+     *
+     * @return empty if the application's certificate authorities cannot be read
+     */
+    public static Optional<UpstreamSpec> upstream(Application application, InetSocketAddress address) {
+        String own = application.options().settings();
+        // The load balancers report invalid settings.
+        ApplicationSettings settings = own == null
+                ? ApplicationDefaults.BUILT_IN.settings()
+                : ApplicationDefaults.BUILT_IN.with(own, fault -> {}).orElse(ApplicationDefaults.BUILT_IN.settings());
+        Optional<String> domain = application.domains().stream()
+                .filter(host -> !host.startsWith("*"))
+                .findFirst();
+        // Only the load balancers know where they use TLS. Checks that never pass here have no effect.
+        int port = Objects.requireNonNullElse(application.listenPort(), HTTPS_PORT);
+        SiteSpec site = new SiteSpec(SpecDerivation.checkedHost(application.domains()), port, port == HTTPS_PORT);
+        try {
+            return Optional.of(new UpstreamSpec(
+                            application.identity(),
+                            BalancePolicy.ROUND_ROBIN,
+                            List.of(new EndpointSpec(EndpointSpec.STATIC_MEMBER, address, 1, false)),
+                            ConnectionTerms.of(application.options()).toSpec(application.protocol(), domain))
+                    .with(SpecDerivation.health(settings.health(), application.protocol())
+                            .with(site))
+                    .with(settings.filters().stream()
+                            .filter(filter -> filter.unconditional() instanceof HeadersSpec
+                                    || filter.unconditional() instanceof RewriteSpec)
+                            .toArray(FilterSpec[]::new)));
+        } catch (PemException e) {
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,206 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.app.model.application.Effects;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.Inquiry;
+import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.Placement;
+import io.scrimplb.membership.wire.WireLimits;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Tells a member where one of its applications is served, what is in the way of a new one, and what a change would take away. Only the
+ * operator's machines learn the last: it takes a trial with all applications, and names those of others. Changes nothing. Not thread-safe.
+ *
+ * @param trials makes a copy of the registry
+ */
+record Placements(OfferIntake intake, ApplicationTable applications, RoutingTable table, Supplier<Registry> trials) {
+    /** Routes that an answer names. */
+    private static final int MAX_ROUTES = WireLimits.REPORT_LINES;
+
+    /** @param isOpen whether the listener of a port is bound */
+    Placement of(RegisteredMember member, MemberFacts facts, Inquiry inquiry, Predicate<ListenPort> isOpen) {
+        long number = inquiry.number();
+        Application wanted = inquiry.application();
+        String name = intake.name(wanted, facts);
+        Offer offer = intake.examine(member.handle, wanted, facts);
+        RouteSet routes = offer.routes();
+        RegisteredApplication known = applications.applications().get(name);
+        List<Offer> others = known == null
+                ? List.of()
+                : Stream.concat(known.offersInUse().stream(), known.retained().inUse().stream())
+                        .filter(one -> !one.source().equals(member.handle))
+                        .toList();
+        Offer present = known == null ? null : known.offer(member.handle);
+        if (known == null || present == null || inquiry.question() == Inquiry.Question.ADDING) {
+            List<String> obstacles = new ArrayList<>(offer.refusals());
+            if (!others.isEmpty()
+                    && others.stream()
+                            .noneMatch(one -> one.protocol() == offer.protocol()
+                                    && one.routes().equals(routes))) {
+                obstacles.add("the cluster has another application named " + wanted.name()
+                        + "; choose another name, or give it the same domains and paths to share its requests");
+            }
+            holder(name, offer).ifPresent(obstacles::add);
+            if (wanted.host() == null
+                    && wanted.hasPort()
+                    && wanted.applicationPort() == routes.port()
+                    && (member.self ? Optional.of(InetAddress.getLoopbackAddress()) : facts.address())
+                            .filter(host -> table.wouldListenAt(new InetSocketAddress(host, routes.port())))
+                            .isPresent()) {
+                obstacles.add("the application and the load balancer cannot both have port " + routes.listenPort()
+                        + " of one machine; change one of the two");
+            }
+            applications
+                    .claims()
+                    .policy()
+                    .consoleDomain()
+                    .filter(routes.hosts()::contains)
+                    .ifPresent(host -> obstacles.add(host + " is the domain of the console; choose another one"));
+            if (obstacles.isEmpty() && inquiry.question() == Inquiry.Question.ADDING) {
+                return placement(number, tried(member, facts, inquiry, List.of()));
+            }
+            return new Placement(
+                    number, obstacles.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED, List.of(), obstacles);
+        }
+
+        List<String> notes = new ArrayList<>(table.refusals(member, name));
+        boolean routed = !routes.isEmpty()
+                && Set.copyOf(table.routes(name))
+                        .containsAll(
+                                each(routes, (host, path) -> RouteSet.text(routes.kind(), routes.port(), host, path)));
+        if (!routed
+                || !known.isInUse(present)
+                || !known.admission().test(present)
+                || present.endpoints().isEmpty()) {
+            return new Placement(
+                    number, notes.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED, List.of(), notes);
+        }
+        if (!isOpen.test(routes.listenPort())) {
+            return new Placement(
+                    number,
+                    Placement.State.REFUSED,
+                    List.of(),
+                    List.of("the load balancer cannot open port " + routes.listenPort()
+                            + "; choose another one with @PORT"));
+        }
+        if (!others.isEmpty()) {
+            notes.add("it shares its requests with other endpoints of that name; scrimp status lists them");
+        }
+        return new Placement(
+                number, Placement.State.SERVED, each(routes, (host, path) -> url(routes, host, path)), notes);
+    }
+
+    /** @param removals as {@link Registry#removals} */
+    Placement ofRemoval(RegisteredMember member, MemberFacts facts, Inquiry inquiry, List<ClosedPath> removals) {
+        if (!inquiry.application().isClosed()) {
+            return placement(inquiry.number(), tried(member, facts, inquiry, removals));
+        }
+        List<String> lines = new ArrayList<>();
+        for (ClosedPath entry : removals) {
+            lines.add(
+                    "the paths of " + entry.name() + " are no longer closed, so other applications get their requests");
+            if (applications.closed().hasUnreadableDefinition(entry)) {
+                lines.add(
+                        "its definition still cannot be used, and will close them again at the next restart or change: correct it or delete it");
+            }
+        }
+        Effects effects = removals.isEmpty() ? Effects.NONE : tried(member, facts, inquiry, removals);
+        return placement(inquiry.number(), effects.and(new Effects(lines, List.of(), false)));
+    }
+
+    private Effects tried(RegisteredMember member, MemberFacts facts, Inquiry inquiry, List<ClosedPath> removals) {
+        Effects effects = Effects.NONE;
+        if (facts.claims().isOperator()) {
+            String name = inquiry.application().name();
+            Announcement now = Objects.requireNonNullElse(member.announcement, Announcement.NONE);
+            List<Application> offered = new ArrayList<>(now.applications());
+            offered.removeIf(one -> one.name().equals(name));
+            if (inquiry.question() == Inquiry.Question.ADDING) {
+                offered.add(inquiry.application());
+            }
+            var next = new Announcement(now.revision() + 1, now.advertiseAddress(), offered, false, now.tunnel(), true);
+            effects = trials.get().effectsOf(Set.of(name), trial -> {
+                trial.announced(member.member, next, facts);
+                trial.mergeClosedPaths(removals);
+            });
+        }
+        return effects;
+    }
+
+    private static Placement placement(long number, Effects effects) {
+        Placement.State state = effects.needsConfirmation() ? Placement.State.TO_CONFIRM : Placement.State.FREE;
+        return new Placement(number, state, List.of(), effects.others(), effects.takesAway());
+    }
+
+    /** Many servers may announce at the same time, so only one that comes near another application is tried. */
+    Effects ofLease(LeasedApplication lease) {
+        String name = intake.name(lease.application(), lease.facts());
+        RouteSet routes =
+                intake.examine(lease.id(), lease.application(), lease.facts()).routes();
+        PortUsage port = applications.claims().ports().get(routes.listenPort());
+        boolean near = routes.kind() != RouteSet.Kind.HTTP
+                || (port != null && port.hasRawClaims())
+                || routes.hosts().stream().anyMatch(host -> host.startsWith("*"))
+                || routes.hosts().stream()
+                        .flatMap(host -> RouteAssignment.covering(host).stream())
+                        .flatMap(host -> applications.claims().at(host).stream())
+                        .anyMatch(claim -> !claim.claimant().application().equals(name));
+        return near && lease.facts().claims().isOperator()
+                ? trials.get().effectsOf(Set.of(name), trial -> trial.leased(lease))
+                : Effects.NONE;
+    }
+
+    private static List<String> each(RouteSet routes, BinaryOperator<String> text) {
+        return routes.hosts().stream()
+                .flatMap(host -> routes.paths().stream().map(path -> text.apply(host, path)))
+                .limit(MAX_ROUTES)
+                .toList();
+    }
+
+    private String url(RouteSet routes, String host, String path) {
+        PortUsage port = applications.claims().ports().get(routes.listenPort());
+        return RouteSet.url(routes.kind(), port != null && port.decrypts(), routes.port(), host, path);
+    }
+
+    /** Names a live application that has one of the routes, and would keep it. */
+    private Optional<String> holder(String name, Offer offer) {
+        RouteSet routes = offer.routes();
+        boolean wholePort = routes.kind().takesWholePort();
+        for (String host : wholePort ? applications.claims().hosts().keySet() : routes.hosts()) {
+            for (RouteClaim claim : applications.claims().at(host)) {
+                Claimant other = claim.claimant();
+                boolean same = claim.listenPort().equals(routes.listenPort())
+                        && (claim.kind() != routes.kind() || !Collections.disjoint(claim.paths(), routes.paths()));
+                boolean displaced = other.rank().limited() && offer.rights().unlimited();
+                if (same
+                        && !displaced
+                        && !other.rank().remembered()
+                        && !other.application().equals(name)) {
+                    return Optional.of(
+                            wholePort
+                                    ? "port " + routes.listenPort()
+                                            + " is in use by another application; choose another one"
+                                    : "application " + other.application() + " has " + host
+                                            + ClaimTable.common(claim.paths(), routes.paths()).stream()
+                                                    .findFirst()
+                                                    .orElse("")
+                                            + " already; choose another domain or path, or remove that application");
+                }
+            }
+        }
+        return Optional.empty();
+    }
+}

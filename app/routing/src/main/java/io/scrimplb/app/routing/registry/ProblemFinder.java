@@ -1,0 +1,263 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.rollout.RolloutPlan;
+import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.EndpointProtocol;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.TunnelAddress;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.net.InetSocketAddress;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Collects the problems that a person has to fix, and remembers when each one was first seen. */
+final class ProblemFinder {
+    /** Problems reported at once. Members cause them, so there has to be a limit. */
+    static final int MAX_PROBLEMS = 1_000;
+    /** Problems reported of one member, so that none fills the list. */
+    static final int MAX_PROBLEMS_PER_MEMBER = 20;
+    /** The same for all applications of one tenant. */
+    static final int MAX_PROBLEMS_PER_TENANT = 50;
+
+    /** The UDP ports of DNS, portmap, NTP, SNMP, LDAP, SSDP and memcached, which answer short questions at length (CISA TA14-017A). */
+    private static final Set<Integer> AMPLIFIERS = Set.of(53, 111, 123, 161, 389, 1900, 11211);
+
+    private final Problems current = new Problems();
+    private Map<String, Set<String>> bySource = Map.of();
+    private Map<String, RegisteredApplication> applications = Map.of();
+
+    private final Map<String, Integer> shownByTenant = new HashMap<>();
+
+    /** The present problems; known ones keep their date. */
+    List<Problem> find(
+            RouteAssignment assignment,
+            Map<String, RegisteredApplication> present,
+            Collection<Finding> others,
+            Instant now) {
+        Set<Problem> found = new LinkedHashSet<>();
+        Map<String, Set<String>> lines = new HashMap<>();
+        shownByTenant.clear();
+        applications = present;
+        others.forEach(other -> add(found, lines, other, now));
+        present.forEach((name, application) -> {
+            ofItsOffers(application).forEach(finding -> add(found, lines, finding, now));
+            for (String loss : assignment.losses(name)) {
+                Subject subject = Subject.application(name);
+                boolean shown = false;
+                for (Offer offer : application.offersInUse()) {
+                    shown |= addLine(lines, offer.source(), subject + " " + loss);
+                }
+                if (shown) {
+                    add(found, lines, new Finding(subject, loss), now);
+                }
+            }
+        });
+        current.set(found);
+        bySource = lines;
+        return current.get();
+    }
+
+    private static List<Finding> ofItsOffers(RegisteredApplication application) {
+        Derived derived = application.derived();
+        if (derived.findings == null) {
+            List<Finding> findings = new ArrayList<>();
+            Subject subject = Subject.application(application.name());
+            for (Offer offer : application.offers()) {
+                offer.refusals().forEach(refusal -> findings.add(new Finding(subject, refusal, offer.source())));
+            }
+            findings.addAll(leftOut(application));
+            unserved(application).ifPresent(findings::add);
+            findings.addAll(overruled(application));
+            derived.findings = List.copyOf(findings);
+        }
+        return derived.findings;
+    }
+
+    /** What members offer and do not get, by handle. The lines are sent to the members. */
+    Map<String, Set<String>> bySource() {
+        return bySource;
+    }
+
+    /**
+     * A problem without a date.
+     *
+     * @param source handle of the member that can fix it, null for none or several
+     * @param details sets what differs from the usual problem of the subject
+     */
+    record Finding(
+            Subject subject, String message, @Nullable String source, UnaryOperator<Problem> details) {
+        Finding(Subject subject, String message, @Nullable String source) {
+            this(subject, message, source, UnaryOperator.identity());
+        }
+
+        Finding(Subject subject, String message) {
+            this(subject, message, null);
+        }
+    }
+
+    private void add(Set<Problem> found, Map<String, Set<String>> lines, Finding finding, Instant now) {
+        String source = finding.source();
+        if (source != null && !addLine(lines, source, finding.subject() + ": " + finding.message())) {
+            return;
+        }
+        if (isShown(finding) && found.size() < MAX_PROBLEMS) {
+            found.add(finding.details().apply(new Problem(finding.subject(), finding.message(), now)));
+        }
+    }
+
+    /** Whether operators see one more problem of this tenant. Its members are always told. */
+    private boolean isShown(Finding finding) {
+        return Optional.ofNullable(applications.get(finding.subject().name()))
+                .filter(application -> finding.subject().kind().equals(Subject.APPLICATION) && !application.isTrusted())
+                .map(RegisteredApplication::tenant)
+                .or(() -> Optional.ofNullable(finding.source()).flatMap(LeasedApplication::token))
+                .filter(tenant -> !tenant.isEmpty())
+                .map(tenant -> shownByTenant.merge(tenant, 1, Integer::sum) <= MAX_PROBLEMS_PER_TENANT)
+                .orElse(true);
+    }
+
+    /** @return false if the member has too many problems already; there is no limit for the operator's own file */
+    private static boolean addLine(Map<String, Set<String>> lines, String source, String line) {
+        Set<String> ofSource = lines.computeIfAbsent(source, member -> new LinkedHashSet<>());
+        return (ofSource.size() < MAX_PROBLEMS_PER_MEMBER || source.equals(Offer.STATIC)) && ofSource.add(line);
+    }
+
+    /**
+     * Raw TCP ports without {@code allow}, whose clients reach the application from its own machine, and UDP ports without it that amplify. A child reports those of its own
+     * backends.
+     *
+     * @param auto handles of the backends that have a tunnel but are reached directly. On this machine that has the same effect
+     */
+    static List<Finding> openPorts(ProxySpec spec, Map<String, RegisteredApplication> applications, Set<String> auto) {
+        List<Finding> findings = new ArrayList<>();
+        for (UpstreamSpec upstream : spec.upstreams()) {
+            RegisteredApplication application =
+                    upstream.connection().protocol() == EndpointProtocol.RAW ? applications.get(upstream.name()) : null;
+            if (application == null || upstream.filters().stream().anyMatch(AllowSpec.class::isInstance)) {
+
+                continue;
+            }
+            for (Offer offer : application.servingOffers()) {
+                boolean local = offer.endpoints().stream()
+                        .map(InetSocketAddress::getAddress)
+                        .anyMatch(at ->
+                                TunnelAddress.is(at) || (at.isLoopbackAddress() && auto.contains(offer.source())));
+                if (local && !offer.isChild() && offer.routes().kind() == RouteSet.Kind.TCP) {
+                    findings.add(new Finding(
+                            Subject.application(application.name()),
+                            "port " + offer.routes().listenPort() + " is open to all, and at " + offer.source()
+                                    + " they seem to be local users, whom a database may trust: set the filter allow,"
+                                    + " to [\"0.0.0.0/0\", \"::/0\"] if it is meant to be public",
+                            offer.source()));
+                } else if (mayAmplify(offer)) {
+                    findings.add(new Finding(
+                            Subject.application(application.name()),
+                            "port " + offer.routes().listenPort()
+                                    + " is open to all, so attackers can aim its answers at others by forging the sender: set the filter allow,"
+                                    + " to [\"0.0.0.0/0\", \"::/0\"] if it is meant to be public",
+                            offer.source(),
+                            Problem::warning));
+                }
+            }
+        }
+        return findings;
+    }
+
+    private static boolean mayAmplify(Offer offer) {
+        return offer.routes().kind() == RouteSet.Kind.UDP
+                && (AMPLIFIERS.contains(offer.routes().port())
+                        || offer.endpoints().stream().anyMatch(at -> AMPLIFIERS.contains(at.getPort())));
+    }
+
+    /** Offers that are not in use. */
+    private static List<Finding> leftOut(RegisteredApplication application) {
+        ApplicationProtocol protocol = application.protocol();
+        List<Finding> findings = new ArrayList<>();
+        for (Offer offer : application.offers()) {
+            String why = null;
+            if (application.isExcluded(offer)) {
+                why = " is left out, because the application belongs to "
+                        + (application.isTrusted()
+                                ? "the operator"
+                                : "the tenant " + OfferValidator.printable(application.tenant()))
+                        + " at domains or ports that this token does not name: give the application a name and domains of its own,"
+                        + " or join with a token that names them all";
+            } else if (application.isKeptOut(offer)) {
+                why = " is left out, because its filters differ from those that protect the application:"
+                        + " give it the same filters, or another application name. If the protected backends are gone for good, run 'scrimp remove "
+                        + application.name() + "'";
+            } else if (protocol != null && offer.usable() && !application.isInUse(offer)) {
+                why = " offers it as " + offer.protocol().label() + " while it is in use as " + protocol.label()
+                        + "; that endpoint is left out: give it the same protocol everywhere";
+            }
+            if (why != null) {
+                findings.add(
+                        new Finding(Subject.application(application.name()), offer.source() + why, offer.source()));
+            }
+        }
+        return findings;
+    }
+
+    /** An application whose versions are all rolled back, or wait for one that only other load balancers reach. */
+    private static Optional<Finding> unserved(RegisteredApplication application) {
+        RolloutPlan plan = application.plan();
+        if (!plan.isBlocked()) {
+            return Optional.empty();
+        }
+        return Optional.of(new Finding(
+                Subject.application(application.name()),
+                "no version may serve, so its clients get 503: start a version that may, or promote one; "
+                        + plan.versions().get(0).sentence()));
+    }
+
+    /** Offers with other settings than those in force. */
+    private static List<Finding> overruled(RegisteredApplication application) {
+        Optional<Offer> decisive = application.decisiveOffer();
+        if (decisive.isEmpty()) {
+            return List.of();
+        }
+        Offer.Terms inForce = decisive.get().terms();
+        List<Finding> findings = new ArrayList<>();
+        for (Offer offer : application.offersInUse().stream()
+                .flatMap(all -> all.byEndpoint().stream())
+                .toList()) {
+            List<String> differences = offer.terms().differences(inForce);
+            if (!FilterHolders.admits(decisive.get(), offer)) {
+                findings.add(new Finding(
+                        Subject.application(application.name()),
+                        called(offer) + " is left out, because its filters differ from those of "
+                                + called(decisive.get())
+                                + ", which are in force: give both the same filters, or give one of them another application name",
+                        offer.source()));
+            } else if (!differences.isEmpty() && offer.answers()) {
+                findings.add(new Finding(
+                        Subject.application(application.name()),
+                        offer.source() + " asks for another " + String.join(", ", differences) + " than "
+                                + decisive.get().source() + ", whose settings are used for the whole application"
+                                + ": give it the same settings everywhere",
+                        offer.source(),
+                        Problem::warning));
+            }
+        }
+        return findings;
+    }
+
+    /** With the name of its container or address, because one backend may offer several. */
+    private static String called(Offer offer) {
+        String endpoint = offer.terms().endpointName();
+        return offer.source() + (endpoint.isEmpty() ? "" : " (" + endpoint + ")");
+    }
+}

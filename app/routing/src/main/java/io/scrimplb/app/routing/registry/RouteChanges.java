@@ -1,0 +1,332 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.model.application.Effects;
+import io.scrimplb.app.core.process.Difference;
+import io.scrimplb.app.routing.registry.RouteLookup.Target;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import io.scrimplb.proxy.spec.ConditionalSpec;
+import io.scrimplb.proxy.spec.DenySpec;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.RespondSpec;
+import io.scrimplb.proxy.spec.RouteSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.net.InetSocketAddress;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares two specs as their clients see them: who answers where, and behind which protection. It knows none of the rules by which the
+ * registry has made them. So it also finds a longer path that hides a shorter one, and what falls to a wildcard.
+ */
+public final class RouteChanges {
+    /** Further lines are only counted. */
+    public static final int MAX_LINES = 100;
+
+    /** The same for the places or applications in one line. */
+    private static final int MAX_LISTED = 20;
+
+    /** A sentence with a list in its middle. */
+    private record Sentence(String start, String end) {}
+
+    private final RouteLookup oldRoutes;
+    private final RouteLookup newRoutes;
+    private final Map<String, UpstreamSpec> before = new TreeMap<>();
+    private final Map<String, UpstreamSpec> after = new TreeMap<>();
+    private final Map<String, Set<String>> oldHosts = new HashMap<>();
+    private final Set<String> changed;
+    private final Map<Sentence, Set<String>> toConfirm = new LinkedHashMap<>();
+    private final Map<Sentence, Set<String>> losses = new LinkedHashMap<>();
+    private final Map<Sentence, Set<String>> gains = new LinkedHashMap<>();
+
+    private RouteChanges(ProxySpec old, ProxySpec next, Set<String> changed) {
+        this.oldRoutes = new RouteLookup(old);
+        this.newRoutes = new RouteLookup(next);
+        this.changed = changed;
+        old.upstreams().forEach(one -> before.put(one.name(), one));
+        next.upstreams().forEach(one -> after.put(one.name(), one));
+        old.routes().stream()
+                .filter(route -> changed.contains(route.upstream()))
+                .forEach(route -> oldHosts.computeIfAbsent(route.upstream(), first -> new HashSet<>())
+                        .add(route.host()));
+    }
+
+    /** @param changed the applications that the change is about. What they lose needs no confirmation */
+    static Effects of(ProxySpec old, ProxySpec next, Set<String> changed) {
+        if (!old.listeners().equals(next.listeners())
+                || !old.tls().passthroughs().equals(next.tls().passthroughs())) {
+            return ofAll(old, next, changed);
+        }
+        Set<String> hosts =
+                Difference.by(RouteSpec::host, old.routes(), next.routes()).keys(RouteSpec::host);
+        Set<String> names = Difference.by(UpstreamSpec::name, old.upstreams(), next.upstreams())
+                .keys(UpstreamSpec::name);
+        Predicate<RouteSpec> matters = route ->
+                hosts.contains(route.host()) || route.host().startsWith("*") || changed.contains(route.upstream());
+        return ofAll(part(old, matters, names), part(next, matters, names), changed);
+    }
+
+    /** A spec with some of its routes, and the upstreams that are named or needed. */
+    private static ProxySpec part(ProxySpec spec, Predicate<RouteSpec> matters, Set<String> named) {
+        List<RouteSpec> routes = spec.routes().stream().filter(matters).toList();
+        Set<String> names = new HashSet<>(named);
+        routes.forEach(route -> names.add(route.upstream()));
+        spec.tls().passthroughs().forEach(one -> names.add(one.upstream()));
+        List<UpstreamSpec> upstreams = spec.upstreams().stream()
+                .filter(one -> names.contains(one.name()))
+                .toList();
+        return new ProxySpec(
+                0, spec.listeners(), routes, upstreams, spec.tls(), spec.limits(), spec.timeouts(), List.of());
+    }
+
+    /** The same, but it also examines what has stayed. */
+    static Effects ofAll(ProxySpec old, ProxySpec next, Set<String> changed) {
+        RouteChanges changes = new RouteChanges(old, next, changed);
+        Stream.concat(changes.oldRoutes.ports().stream(), changes.newRoutes.ports().stream())
+                .distinct()
+                .sorted()
+                .forEach(changes::comparePort);
+        changes.before.values().forEach(changes::compareApplication);
+        next.routes().forEach(route -> changes.compareNewHost(route.upstream(), route.host()));
+        return new Effects(
+                Effects.limited(
+                        Stream.concat(lines(changes.toConfirm), lines(changes.losses))
+                                .toList(),
+                        MAX_LINES),
+                Effects.limited(lines(changes.gains).toList(), MAX_LISTED),
+                !changes.toConfirm.isEmpty());
+    }
+
+    private void comparePort(ListenPort port) {
+        Set<String> hosts = new TreeSet<>(oldRoutes.hosts(port));
+        hosts.addAll(newRoutes.hosts(port));
+        hosts.removeIf(host -> oldRoutes.isSameAt(newRoutes, port, host));
+        for (String host : hosts) {
+            Stream.concat(oldRoutes.paths(port, host), newRoutes.paths(port, host))
+                    .distinct()
+                    .sorted()
+                    .forEach(path -> compare(host, oldRoutes.find(port, host, path), newRoutes.find(port, host, path)));
+        }
+    }
+
+    private void compare(String host, Optional<Target> old, Optional<Target> next) {
+        if (old.isPresent()
+                && next.isPresent()
+                && isSame(old.get().application(), next.get().application())) {
+            if (!old.get().url().equals(next.get().url())) {
+                add(gains, called(next.get()) + " is served at ", next.get().url(), "");
+                if (old.get().port().equals(next.get().port())) {
+                    // The port speaks another protocol, and nothing redirects.
+                    add(
+                            losses,
+                            called(old.get()) + " is no longer served at ",
+                            old.get().url(),
+                            "");
+                }
+            }
+        } else if (old.filter(target -> isLive(before.get(target.application())))
+                .isPresent()) {
+            lose(host, old.get(), next);
+        } else {
+            next.filter(target -> !isClosed(target))
+                    .ifPresent(target -> add(gains, called(target) + " is served at ", target.url(), ""));
+        }
+    }
+
+    private static boolean isClosed(Target target) {
+        return target.application().equals(RouteAssignment.CLOSED)
+                || target.application().equals(RouteAssignment.CLOSED_TLS);
+    }
+
+    private void lose(String host, Target old, Optional<Target> next) {
+        String loser = called(old);
+        boolean taken = !changed.contains(old.application()) && !old.byDefault();
+        if (next.isEmpty() || isClosed(next.get())) {
+            add(
+                    taken ? toConfirm : losses,
+                    loser + " is no longer served at ",
+                    old.url(),
+                    next.isEmpty() ? "" : ", which stays closed until 'scrimp remove " + loser + "'");
+            return;
+        }
+        Set<String> dropped = kinds(before.get(old.application()), Set.of(host));
+        dropped.removeAll(kinds(after.get(next.get().application()), Set.of(host)));
+        boolean exposes = !dropped.isEmpty() && !old.byDefault();
+        // A longer path beside a shorter one is the usual way to share a domain, and the other application keeps its
+        // route.
+        add(
+                (taken && !old.byShorterPath()) || exposes ? toConfirm : losses,
+                loser + " loses ",
+                old.url(),
+                " to " + called(next.get()) + (exposes ? ", which lacks its " + String.join(" and ", dropped) : ""));
+    }
+
+    /** A tenant's application gets another name when an operator makes it the owner of that name. */
+    private boolean isSame(String old, String next) {
+        return old.equals(next)
+                || (UpstreamSpec.localName(old).equals(UpstreamSpec.localName(next))
+                        && !Collections.disjoint(addresses(before.get(old)), addresses(after.get(next))));
+    }
+
+    private static Set<InetSocketAddress> addresses(@Nullable UpstreamSpec upstream) {
+        return upstream == null
+                ? Set.of()
+                : upstream.endpoints().stream().map(EndpointSpec::address).collect(Collectors.toSet());
+    }
+
+    private static boolean isLive(@Nullable UpstreamSpec upstream) {
+        return upstream != null
+                && (!upstream.endpoints().isEmpty()
+                        || upstream.name().equals(ConsoleConfig.UPSTREAM)
+                        || upstream.filters().stream()
+                                .anyMatch(filter -> filter instanceof RespondSpec respond && respond.status() < 500));
+    }
+
+    private static String called(Target target) {
+        return target.application().equals(ConsoleConfig.UPSTREAM) ? "the console" : target.application();
+    }
+
+    private void compareApplication(UpstreamSpec old) {
+        UpstreamSpec next = after.get(old.name());
+        if (next == null) {
+            return;
+        }
+        if (isLive(old) && !isLive(next)) {
+            add(losses, old.name(), "", " has no endpoint left, so its clients get 503");
+        }
+        lostProtection(old.filters(), next.filters())
+                .forEach(loss -> add(losses, loss.start(), old.name(), loss.end()));
+    }
+
+    /** What keeps clients out of an application with some filters, and may not with others. */
+    public static List<String> lostProtection(String application, List<FilterSpec> old, List<FilterSpec> next) {
+        return lostProtection(old, next)
+                .map(loss -> loss.start() + application + loss.end())
+                .toList();
+    }
+
+    private static Stream<Sentence> lostProtection(List<FilterSpec> old, List<FilterSpec> next) {
+        List<FilterSpec> inForce = reached(next);
+        return reached(old).stream()
+                .filter(filter -> inForce.stream().noneMatch(other -> keeps(other, filter)))
+                .flatMap(filter -> kind(filter).stream())
+                .map(kind -> new Sentence(
+                        "the " + kind + " of ",
+                        kinds(inForce.stream()).contains(kind)
+                                ? " changes, and may let in requests that it refuses now"
+                                : " is removed"))
+                .distinct();
+    }
+
+    /** The filters that requests reach. None gets past a {@code respond} without a condition. */
+    public static List<FilterSpec> reached(List<FilterSpec> filters) {
+        return filters.stream()
+                .takeWhile(filter -> !(filter instanceof RespondSpec))
+                .toList();
+    }
+
+    /** A filter for some domains does not follow its application to another one. */
+    private void compareNewHost(String application, String host) {
+        Set<String> hosts = oldHosts.getOrDefault(application, Set.of());
+        if (hosts.isEmpty() || hosts.contains(host)) {
+            return;
+        }
+        Set<String> dropped = kinds(before.get(application), hosts);
+        dropped.removeAll(kinds(after.get(application), Set.of(host)));
+        dropped.forEach(kind -> add(losses, "the " + kind + " of " + application + " does not apply at ", host, ""));
+    }
+
+    /** What people call a filter that keeps clients out. */
+    private static Optional<String> kind(FilterSpec any) {
+        FilterSpec filter = any.unconditional();
+        if (filter instanceof AuthSpec auth) {
+            return Optional.of(auth.login().isEmpty() ? "password" : "login");
+        }
+        if (filter instanceof RespondSpec respond) {
+            return Optional.of("closed path")
+                    .filter(closed -> respond.status() >= 400 && any instanceof ConditionalSpec);
+        }
+        if (filter instanceof ClientCertificateSpec) {
+            return Optional.of("client certificate");
+        }
+        if (filter instanceof AllowSpec) {
+            return Optional.of("allow list");
+        }
+        return filter instanceof DenySpec ? Optional.of("deny list") : Optional.empty();
+    }
+
+    /** The kinds of protection that an application has at each of some hosts. */
+    private static Set<String> kinds(@Nullable UpstreamSpec upstream, Set<String> hosts) {
+        List<FilterSpec> filters = upstream == null ? List.of() : reached(upstream.filters());
+        Set<String> kinds = kinds(filters.stream());
+        for (String host : hosts) {
+            kinds.retainAll(kinds(filters.stream()
+                    .filter(filter -> !AuthSpec.hostsOf(filter, List.of(host)).isEmpty())));
+        }
+        return kinds;
+    }
+
+    private static Set<String> kinds(Stream<FilterSpec> filters) {
+        return filters.flatMap(filter -> kind(filter).stream()).collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Whether a new filter surely refuses what an old one did. Other users and passwords do not count. */
+    private static boolean keeps(FilterSpec next, FilterSpec old) {
+        boolean sameRequests = !(next instanceof ConditionalSpec)
+                || next.map(filter -> old.unconditional()).equals(old);
+        if (!sameRequests || !kind(next).equals(kind(old))) {
+            return false;
+        }
+        FilterSpec was = old.unconditional();
+        FilterSpec now = next.unconditional();
+        if (was instanceof AllowSpec allowed && now instanceof AllowSpec narrower) {
+            return allowed.networks().containsAll(narrower.networks());
+        }
+        if (was instanceof DenySpec denied && now instanceof DenySpec wider) {
+            return wider.networks().containsAll(denied.networks());
+        }
+        if (was instanceof AuthSpec rule && now instanceof AuthSpec other) {
+            return rule.login().equals(other.login())
+                    && narrows(other.emails(), rule.emails())
+                    && narrows(other.groups(), rule.groups());
+        }
+        return was instanceof RespondSpec || was.equals(now);
+    }
+
+    /** An empty list allows all. */
+    private static boolean narrows(List<String> next, List<String> old) {
+        return old.isEmpty() || (!next.isEmpty() && old.containsAll(next));
+    }
+
+    private static void add(Map<Sentence, Set<String>> to, String start, String item, String end) {
+        to.computeIfAbsent(new Sentence(start, end), first -> new LinkedHashSet<>())
+                .add(item);
+    }
+
+    private static Stream<String> lines(Map<Sentence, Set<String>> sentences) {
+        return sentences.entrySet().stream().map(one -> {
+            int rest = one.getValue().size() - MAX_LISTED;
+            return one.getKey().start()
+                    + one.getValue().stream().limit(MAX_LISTED).collect(Collectors.joining(", "))
+                    + (rest > 0 ? " and " + rest + " more" : "")
+                    + one.getKey().end();
+        });
+    }
+}

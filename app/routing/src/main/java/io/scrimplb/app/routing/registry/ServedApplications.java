@@ -1,0 +1,160 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.VersionRange;
+import io.scrimplb.app.routing.rollout.RolloutPlan;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.spec.ListenerSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.TcpListenerSpec;
+import io.scrimplb.proxy.spec.UdpListenerSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Finds out what a spec really serves of each application, after all refusals and conflicts. */
+final class ServedApplications {
+
+    private final ApplicationDefaults defaults;
+    private final OperatorDecisions decisions;
+
+    /** Routes by application, listener and host. A TCP or UDP listener has no hosts. */
+    private final Map<String, Map<String, Map<String, Set<String>>>> routes = new HashMap<>();
+
+    private ServedApplications(ProxySpec spec, ApplicationDefaults defaults, OperatorDecisions decisions) {
+        this.defaults = defaults;
+        this.decisions = decisions;
+        spec.routes().forEach(route -> add(route.upstream(), route.listener(), route.host(), route.pathPrefixes()));
+        spec.tls().passthroughs().forEach(one -> add(one.upstream(), one.listener(), one.host(), List.of("/")));
+        for (ListenerSpec listener : spec.listeners()) {
+            if (listener instanceof TcpListenerSpec tcp) {
+                hosts(tcp.upstream(), tcp.name());
+            } else if (listener instanceof UdpListenerSpec udp) {
+                hosts(udp.upstream(), udp.name());
+            }
+        }
+    }
+
+    /**
+     * Those with endpoints and routes. The operator's come first, then the tenants take turns. So if the parents have no room for
+     * all, the tenant with the most applications loses some.
+     */
+    static List<ServedApplication> of(
+            ProxySpec spec,
+            Map<String, RegisteredApplication> applications,
+            ApplicationDefaults defaults,
+            OperatorDecisions decisions) {
+        ServedApplications finder = new ServedApplications(spec, defaults, decisions);
+        List<ServedApplication> all = spec.upstreams().stream()
+                .flatMap(upstream -> Stream.ofNullable(applications.get(upstream.name()))
+                        .flatMap(known -> finder.served(upstream, known).stream()))
+                .toList();
+        Map<String, Integer> counts = new HashMap<>();
+        Map<String, Integer> turns = new HashMap<>();
+        for (ServedApplication one : all) {
+            Claims tenant = one.tenant();
+            turns.put(one.name(), tenant == null ? 0 : counts.merge(tenant.tenant(), 1, Integer::sum));
+        }
+        return all.stream()
+                .sorted(Comparator.comparing(one -> turns.getOrDefault(one.name(), 0)))
+                .toList();
+    }
+
+    private Map<String, Set<String>> hosts(String application, String listener) {
+        return routes.computeIfAbsent(application, name -> new HashMap<>())
+                .computeIfAbsent(listener, name -> new TreeMap<>());
+    }
+
+    private void add(String application, String listener, String host, List<String> paths) {
+        hosts(application, listener)
+                .computeIfAbsent(host, name -> new TreeSet<>())
+                .addAll(paths);
+    }
+
+    private Optional<ServedApplication> served(UpstreamSpec upstream, RegisteredApplication application) {
+        Map<String, Map<String, Set<String>>> byListener = routes.getOrDefault(upstream.name(), Map.of());
+        List<Offer> serving = application.servingOffers();
+        serving.removeIf(offer -> !offer.answers());
+        List<Offer> trusted = application.mostTrusted();
+        Predicate<Offer> routed = offer -> !offer.routes().isEmpty()
+                && byListener.containsKey(offer.routes().listenPort().toString());
+        if (serving.isEmpty() || trusted.isEmpty()) {
+            return Optional.empty();
+        }
+        return Stream.concat(application.decisiveOffer().stream(), serving.stream())
+                .filter(routed)
+                .findFirst()
+                .map(first -> {
+                    int port = first.routes().port();
+                    return new ServedApplication(
+                            upstream,
+                            first.protocol(),
+                            port,
+                            first.terms().listenPort(),
+                            byListener.getOrDefault(first.routes().listenPort().toString(), Map.of()),
+                            serving.stream()
+                                    .filter(routed)
+                                    .anyMatch(offer -> offer.routes().port() != port),
+                            serving.stream()
+                                    .map(Offer::rights)
+                                    .filter(rights -> !rights.unlimited())
+                                    .min(Comparator.comparing(Claims::toString))
+                                    .orElse(null),
+                            versions(application, serving, trusted));
+                });
+    }
+
+    private List<ServedApplication.Version> versions(
+            RegisteredApplication application, List<Offer> serving, List<Offer> trusted) {
+        Map<ApplicationVersion, List<Offer>> byVersion = new LinkedHashMap<>();
+        application.plan().versions().forEach(entry -> byVersion.put(entry.version(), new ArrayList<>()));
+        serving.forEach(offer -> byVersion
+                .computeIfAbsent(offer.terms().version(), version -> new ArrayList<>())
+                .add(offer));
+        application.plan().versions().stream()
+                .filter(entry -> entry.role() == RolloutPlan.Role.ROLLED_BACK)
+                .forEach(entry -> byVersion.remove(entry.version()));
+        return byVersion.values().stream()
+                .filter(offers -> !offers.isEmpty())
+                .map(offers -> version(application.name(), offers, trusted))
+                .toList();
+    }
+
+    /** A version brings its own settings, unless the members of another one are trusted more. */
+    private ServedApplication.Version version(String name, List<Offer> offers, List<Offer> trusted) {
+        ApplicationVersion version = offers.get(0).terms().version();
+        Offer deciding = trusted.stream()
+                .filter(offer -> offer.terms().version().equals(version))
+                .findFirst()
+                .orElseGet(() -> Collections.max(
+                        trusted, Comparator.comparing(offer -> offer.terms().version())));
+        List<VersionRange> ranges = new ArrayList<>(offers.get(0).terms().compatibleWith());
+        List<ServedApplication.Endpoint> endpoints = new ArrayList<>();
+        for (Offer offer : offers) {
+            ranges.retainAll(offer.terms().compatibleWith());
+            offer.endpoints()
+                    .forEach(at -> endpoints.add(new ServedApplication.Endpoint(
+                            offer.source(),
+                            at,
+                            decisions.weight(name, offer, at),
+                            offer.terms().branch())));
+        }
+        return new ServedApplication.Version(
+                version.text(),
+                ranges.stream().map(VersionRange::toString).toList(),
+                defaults.forParents(name, deciding.terms().written()).orElse(null),
+                endpoints);
+    }
+}

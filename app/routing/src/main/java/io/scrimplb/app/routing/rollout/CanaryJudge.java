@@ -1,0 +1,129 @@
+package io.scrimplb.app.routing.rollout;
+
+import io.scrimplb.app.model.application.RolloutSettings;
+import io.scrimplb.proxy.telemetry.LatencyDistribution;
+import java.time.Duration;
+import java.util.Locale;
+
+/**
+ * Compares a new version with the current one. It is bad if it is worse by more than the settings allow, and chance cannot explain the
+ * difference. Failures are compared by the G-test (Sokal and Rohlf, "Biometry", 1981). Response times are compared by the test of Mann and
+ * Whitney (Annals of Mathematical Statistics 18(1), 1947), which assumes nothing about their distribution. Stateless.
+ */
+final class CanaryJudge {
+    /** Standard deviations beyond which a difference is not chance. More than the usual 2, because the same step is judged every second. */
+    private static final double SIGNIFICANT = 3.5;
+
+    /** Fewer failures prove nothing. More may never come, because an endpoint that fails all requests is ejected. */
+    private static final int LEAST_FAILURES = 5;
+
+    private static final int LEAST_RESPONSES = 30;
+
+    /** A version that has just started is slow at first. */
+    private static final Duration WARM_UP = Duration.ofSeconds(20);
+
+    /** Nobody notices a smaller difference, and another machine is enough to cause it. */
+    private static final double NOTICEABLE_SECONDS = 0.002;
+
+    private static final double MEDIAN = 0.5;
+
+    private CanaryJudge() {}
+
+    enum Result {
+        UNDECIDED,
+        GOOD,
+        BAD
+    }
+
+    /** @param why what was seen, as a sentence in which "it" is the new version */
+    record Verdict(Result result, String why) {}
+
+    /** @param elapsed since the step began */
+    static Verdict judge(
+            RolloutSettings.Automatic rules, VersionSample current, VersionSample canary, Duration elapsed) {
+        boolean failsMore = 100 * (canary.failureShare() - current.failureShare()) > rules.maxExtraErrors();
+        boolean isSlower = isSlower(current.latencies(), canary.latencies(), rules.maxExtraLatency());
+        if (current.requests() >= rules.minRequests()) {
+            if (failsMore && canary.failures() >= LEAST_FAILURES && failureScore(current, canary) > SIGNIFICANT) {
+                return new Verdict(Result.BAD, failures(current, canary));
+            }
+            boolean warm = elapsed.compareTo(WARM_UP) >= 0 || elapsed.compareTo(rules.stepTime()) >= 0;
+            if (isSlower
+                    && warm
+                    && canary.latencies().count() >= LEAST_RESPONSES
+                    && latencyScore(current.latencies(), canary.latencies()) > SIGNIFICANT) {
+                return new Verdict(Result.BAD, latencies(current, canary));
+            }
+        }
+        if (Math.min(current.requests(), canary.requests()) < rules.minRequests()) {
+            return new Verdict(
+                    Result.UNDECIDED,
+                    "too few requests to judge it: it has had " + canary.requests() + " and the current version "
+                            + current.requests() + ", and each needs " + rules.minRequests());
+        }
+        if (failsMore || isSlower) {
+            return new Verdict(
+                    Result.UNDECIDED,
+                    (failsMore ? failures(current, canary) : latencies(current, canary))
+                            + "; that may be chance so far");
+        }
+        long left = rules.stepTime().minus(elapsed).toSeconds();
+        return left > 0
+                ? new Verdict(
+                        Result.UNDECIDED,
+                        "it does well in " + canary.requests() + " requests; the next step comes in " + left + " s")
+                : new Verdict(Result.GOOD, "it did well in " + canary.requests() + " requests");
+    }
+
+    private static boolean isSlower(LatencyDistribution current, LatencyDistribution canary, int maxExtraPercent) {
+        double usual = current.percentile(MEDIAN);
+        double extra = canary.percentile(MEDIAN) - usual;
+        return usual > 0 && extra > NOTICEABLE_SECONDS && 100 * extra > maxExtraPercent * usual;
+    }
+
+    /** The square root of G, which is distributed like the distance from the mean in standard deviations. */
+    private static double failureScore(VersionSample current, VersionSample canary) {
+        double common = current.plus(canary).failureShare();
+        return Math.sqrt(2 * (divergence(current, common) + divergence(canary, common)));
+    }
+
+    private static double divergence(VersionSample sample, double expected) {
+        double seen = sample.failureShare();
+        return sample.requests() * (term(seen, expected) + term(1 - seen, 1 - expected));
+    }
+
+    private static double term(double seen, double expected) {
+        return seen == 0 ? 0 : seen * Math.log(seen / expected);
+    }
+
+    /** U in standard deviations; positive if the canary is slower. Without the correction for ties, which would only raise it. */
+    private static double latencyScore(LatencyDistribution current, LatencyDistribution canary) {
+        double quicker = 0;
+        double u = 0;
+        for (int bucket = 0; bucket < LatencyDistribution.BUCKETS; bucket++) {
+            u += canary.count(bucket) * (quicker + current.count(bucket) / 2.0);
+            quicker += current.count(bucket);
+        }
+        double m = current.count();
+        double n = canary.count();
+        return (u - m * n / 2) / Math.sqrt(m * n * (m + n + 1) / 12);
+    }
+
+    private static String failures(VersionSample current, VersionSample canary) {
+        return String.format(
+                Locale.ROOT,
+                "it failed %.1f %% of %d requests, and the current version %.1f %%",
+                100 * canary.failureShare(),
+                canary.requests(),
+                100 * current.failureShare());
+    }
+
+    private static String latencies(VersionSample current, VersionSample canary) {
+        return String.format(
+                Locale.ROOT,
+                "it took %.1f ms for the median of %d requests, and the current version %.1f ms",
+                1000 * canary.latencies().percentile(MEDIAN),
+                canary.latencies().count(),
+                1000 * current.latencies().percentile(MEDIAN));
+    }
+}

@@ -1,0 +1,221 @@
+package io.scrimplb.app.routing.rollout;
+
+import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.RolloutSettings;
+import io.scrimplb.app.routing.rollout.RolloutPlan.Entry;
+import io.scrimplb.app.routing.rollout.RolloutPlan.Role;
+import io.scrimplb.app.routing.rollout.RolloutState.Mark;
+import io.scrimplb.proxy.spec.HashKey;
+import io.scrimplb.proxy.spec.SplitSpec;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Derives one plan. It depends on the plan before only while the state's current version is missing. */
+final class RolloutPlanner {
+    /** Versions that pass the gate, and versions that may step in. Backends choose their number, and each pair has to be compared. */
+    static final int MAX_VERSIONS = 16;
+
+    private final RolloutState state;
+    private final ApplicationVersion current;
+    private final List<OfferedVersion> admitted = new ArrayList<>();
+    private final List<Entry> serving = new ArrayList<>();
+    private final List<Entry> waiting = new ArrayList<>();
+    private HashKey canaryKey = HashKey.CLIENT;
+
+    private RolloutPlanner(RolloutState state, ApplicationVersion current) {
+        this.state = state;
+        this.current = current;
+    }
+
+    /**
+     * @param offered each version once, the lowest first; not empty
+     * @param elsewhere versions that serve at other load balancers count as if they ran here too
+     */
+    static RolloutPlan plan(
+            RolloutState state, List<OfferedVersion> offered, PeerReports.Summary elsewhere, RolloutPlan before) {
+        Map<ApplicationVersion, OfferedVersion> all = new HashMap<>();
+        offered.forEach(one -> all.put(one.version(), one));
+        Set<ApplicationVersion> servedElsewhere = new HashSet<>();
+        for (List<ApplicationVersion> together : elsewhere.serving()) {
+            servedElsewhere.addAll(together);
+            together.forEach(version -> all.computeIfAbsent(version, v -> OfferedVersion.elsewhere(v, together)));
+        }
+        ApplicationVersion current = all.keySet().stream()
+                .filter(version -> !state.isMarked(version, Mark.Kind.ROLLED_BACK))
+                .min(heirs(state, before, servedElsewhere))
+                .orElse(state.current());
+        RolloutPlanner planner = new RolloutPlanner(state, current);
+        all.values().stream()
+                .sorted(Comparator.comparing(
+                        OfferedVersion::version,
+                        Comparator.comparing((ApplicationVersion version) -> !version.equals(current))
+                                .thenComparing(successors(state, current))))
+                .forEach(planner::admit);
+        // While a version serves that this load balancer does not reach, no waiting one may stand in for it here.
+        boolean standIns = !planner.admitted.removeIf(OfferedVersion::isElsewhere) && !elsewhere.onlyUnreachable();
+        if (!planner.admitted.isEmpty()) {
+            planner.divide();
+        }
+        return planner.result(standIns, elsewhere.mayAnswerElsewhere(), pin(offered));
+    }
+
+    /** A plan in which all versions wait. */
+    static RolloutPlan undecided(RolloutState state, List<OfferedVersion> offered) {
+        RolloutPlanner planner = new RolloutPlanner(state, state.current());
+        offered.forEach(one -> planner.keep(one, Role.WAITING, RolloutPlan.UNDECIDED));
+        return planner.result(false, false, Optional.empty());
+    }
+
+    private RolloutPlan result(boolean standIns, boolean servesElsewhere, Optional<HashKey> pin) {
+        List<Entry> all = new ArrayList<>(serving);
+        all.addAll(waiting);
+        return new RolloutPlan(current, all, split(standIns, servesElsewhere, pin));
+    }
+
+    /** That of the highest version that has one, since a version that waits may bring it. */
+    private static Optional<HashKey> pin(List<OfferedVersion> offered) {
+        return offered.stream().flatMap(one -> one.settings().pin().stream()).reduce((lower, higher) -> higher);
+    }
+
+    /** The version that should be the current one comes first. One that serves already goes on. */
+    private static Comparator<ApplicationVersion> heirs(
+            RolloutState state, RolloutPlan before, Set<ApplicationVersion> servedElsewhere) {
+        Set<ApplicationVersion> served = new HashSet<>(before.serving());
+        // If the load balancers differ, they have to come to the same result, so none may prefer its own past.
+        boolean agreed = !served.addAll(servedElsewhere);
+        // Endpoints without a version are compatible with all, so they could not tell which version was there first.
+        boolean versioned = before.versions().stream()
+                .anyMatch(entry -> entry.role() == Role.SERVING
+                        && !entry.version().equals(ApplicationVersion.NONE)
+                        && state.mark(entry.version()).isEmpty());
+        return Comparator.comparing(
+                        (ApplicationVersion version) -> versioned && version.equals(ApplicationVersion.NONE))
+                .thenComparing(version -> !version.equals(state.current()))
+                .thenComparing(version -> !(agreed && version.equals(before.current()) && served.contains(version)))
+                .thenComparing(version -> !served.contains(version))
+                .thenComparing(successors(state, state.current()));
+    }
+
+    /** Those without a decision first, of these the ones in the same line. Then the higher versions upwards, then the lower ones downwards. */
+    private static Comparator<ApplicationVersion> successors(RolloutState state, ApplicationVersion of) {
+        return Comparator.comparing((ApplicationVersion version) ->
+                        state.mark(version).map(mark -> mark.kind().ordinal()).orElse(-1))
+                .thenComparing(version -> !version.isSameReleaseLine(of))
+                .thenComparing(version -> version.compareTo(of) < 0)
+                .thenComparing(
+                        (first, second) -> first.compareTo(of) < 0 ? second.compareTo(first) : first.compareTo(second));
+    }
+
+    private void admit(OfferedVersion other) {
+        Mark mark = state.mark(other.version()).orElse(null);
+        if (mark != null && mark.kind() == Mark.Kind.ROLLED_BACK) {
+            keep(other, Role.ROLLED_BACK, "gets no requests, because " + mark.why());
+        } else if (other.version().equals(current)) {
+            admitted.add(other);
+        } else if (mark != null && mark.kind() == Mark.Kind.REPLACED) {
+            keep(other, Role.REPLACED, "gets no requests, because " + mark.why());
+        } else if (mark != null
+                && !(state.step().canary().equals(other.version())
+                        && other.settings().hasCanary())) {
+            keep(other, Role.WAITING, "waits, because " + mark.why());
+        } else {
+            objection(other).ifPresentOrElse(why -> keep(other, Role.WAITING, why), () -> admitted.add(other));
+        }
+    }
+
+    private Optional<String> objection(OfferedVersion other) {
+        if (admitted.size() >= MAX_VERSIONS) {
+            return Optional.of("waits, because " + MAX_VERSIONS + " versions serve already");
+        }
+        return admitted.stream()
+                .filter(one -> !one.isCompatibleWith(other))
+                .findFirst()
+                .map(one -> "waits, because it is not compatible with " + one.version()
+                        + (one.isElsewhere() ? ", which only other load balancers reach" : "")
+                        + "; it serves when that has stopped, or when you promote it");
+    }
+
+    private void keep(OfferedVersion other, Role role, String why) {
+        if (!other.isElsewhere()) {
+            waiting.add(entry(other, role, 0, why));
+        }
+    }
+
+    private Entry entry(OfferedVersion one, Role role, int percent, String why) {
+        boolean held = !one.version().equals(current) && state.isMarked(one.version(), Mark.Kind.HELD);
+        return new Entry(one.version(), one.endpoints(), role, percent, held, why);
+    }
+
+    /** Divides the requests among the admitted versions. */
+    private void divide() {
+        admitted.sort(Comparator.comparing(OfferedVersion::version).reversed());
+        List<OfferedVersion> canaries = admitted.stream()
+                .filter(one -> !one.version().equals(current) && one.settings().hasCanary())
+                // If the current version is out of reach, one has to take all clients.
+                .limit(admitted.size() - 1L)
+                .toList();
+        RolloutSettings.Prefer prefer =
+                canaries.isEmpty() ? admitted.get(0).settings().prefer() : RolloutSettings.Prefer.NONE;
+        admitted.removeAll(canaries);
+        if (prefer == RolloutSettings.Prefer.LOWER) {
+            Collections.reverse(admitted);
+        }
+        OfferedVersion first = admitted.get(0);
+        for (OfferedVersion one : admitted) {
+            if (one.equals(first) || prefer == RolloutSettings.Prefer.NONE) {
+                serving.add(entry(one, Role.SERVING, 0, "serves"));
+            } else {
+                serving.add(entry(one, Role.SPARE, 0, "gets the requests that " + first.version() + " cannot take"));
+            }
+        }
+        if (!canaries.isEmpty()) {
+            addCanary(canaries.get(0), canaries.subList(1, canaries.size()));
+        }
+    }
+
+    /** @param lower further versions that would be a canary */
+    private void addCanary(OfferedVersion canary, List<OfferedVersion> lower) {
+        canaryKey = canary.settings().canaryKey();
+        int percent = canary.settings().canary(state.stepOf(canary.version())).orElseThrow();
+        Mark held = state.mark(canary.version()).orElse(null);
+        String why = "gets " + percent + " % of the clients" + (held == null ? "" : ", and " + held.why());
+        serving.add(entry(canary, Role.CANARY, percent, why));
+        String behind = "waits, because " + canary.version() + " is the canary";
+        waiting.addAll(
+                0,
+                lower.stream()
+                        .map(other -> entry(other, Role.WAITING, 0, behind))
+                        .toList());
+    }
+
+    private SplitSpec split(boolean standIns, boolean servesElsewhere, Optional<HashKey> pin) {
+        Set<String> together = serving.stream()
+                .filter(entry -> entry.role() == Role.SERVING)
+                .map(entry -> entry.version().text())
+                .collect(Collectors.toSet());
+        int all = serving.size() + waiting.size();
+        if (together.size() == all && (all == 1 || pin.isEmpty())) {
+            return SplitSpec.NONE;
+        }
+        List<SplitSpec.Group> groups = new ArrayList<>(List.of(new SplitSpec.Group(together, 100, false)));
+        Stream.concat(serving.stream(), waiting.stream())
+                .filter(entry -> entry.role() != Role.SERVING && entry.role() != Role.ROLLED_BACK)
+                .filter(entry -> standIns || !entry.role().waits())
+                .limit(MAX_VERSIONS)
+                .forEach(entry -> groups.add(new SplitSpec.Group(
+                        Set.of(entry.version().text()),
+                        entry.percent(),
+                        entry.role().waits())));
+        return new SplitSpec(
+                groups, canaryKey, pin, servesElsewhere && groups.stream().anyMatch(SplitSpec.Group::waits));
+    }
+}

@@ -1,0 +1,153 @@
+package io.scrimplb.app.routing.rollout.service;
+
+import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.rollout.Rollouts;
+import io.scrimplb.app.routing.rollout.VersionSample;
+import io.scrimplb.proxy.ProxyEngine;
+import io.scrimplb.proxy.VersionProbes;
+import io.scrimplb.proxy.telemetry.EndpointCounters;
+import io.scrimplb.proxy.telemetry.EndpointFact;
+import io.scrimplb.proxy.telemetry.TrafficCounters;
+import io.scrimplb.proxy.telemetry.UpstreamCondition;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Turns the counters of endpoints into what each version has done since the last tick. Only for the control thread. */
+public final class VersionMeter implements Rollouts.Traffic {
+    /** The counters of an endpoint at the last tick. An endpoint may change its version and keep its counters. */
+    private record Reading(ApplicationVersion version, long requests, long failures) {}
+
+    private final TrafficCounters traffic;
+    private final VersionProbes probes;
+
+    /** Applications that have answered a probe. Event loops add to it. */
+    private final Set<String> answered = ConcurrentHashMap.newKeySet();
+
+    private volatile Runnable onNews = () -> {};
+    private final Supplier<List<ApplicationStatus>> applications;
+
+    private Map<EndpointCounters, Reading> before = Map.of();
+    private Map<EndpointCounters, Reading> now = new HashMap<>();
+
+    /** By application; filled at the first question of a tick, because most ticks have none. */
+    private final Map<String, List<EndpointCounters>> counters = new HashMap<>();
+
+    private final Map<String, ApplicationStatus> known = new HashMap<>();
+    private final Map<String, UpstreamCondition> conditions = new HashMap<>();
+
+    public VersionMeter(ProxyEngine proxy, Supplier<List<ApplicationStatus>> applications) {
+        this.traffic = proxy.traffic();
+        this.probes = proxy.versionProbes();
+        this.applications = applications;
+    }
+
+    @Override
+    public VersionSample take(String application, ApplicationVersion version) {
+        Set<String> addresses = addresses(application, version);
+        VersionSample sum = VersionSample.EMPTY;
+        for (EndpointCounters endpoint : counters.getOrDefault(application, List.of())) {
+            if (addresses.contains(endpoint.backend()) && !now.containsKey(endpoint)) {
+                sum = sum.plus(read(endpoint, version));
+            }
+        }
+        return sum;
+    }
+
+    @Override
+    public boolean isFit(String application, ApplicationVersion version) {
+        return conditions(application, version)
+                .noneMatch(endpoint -> endpoint.facts().containsKey(EndpointFact.EJECTED)
+                        || endpoint.facts().containsKey(EndpointFact.UNHEALTHY));
+    }
+
+    @Override
+    public boolean hasStopped(String application, ApplicationVersion version) {
+        return conditions(application, version).allMatch(UpstreamCondition.OfEndpoint::stopped);
+    }
+
+    @Override
+    public long goodResponses(String application, ApplicationVersion version) {
+        Set<String> addresses = addresses(application, version);
+        return counters.getOrDefault(application, List.of()).stream()
+                .filter(endpoint -> addresses.contains(endpoint.backend()))
+                .mapToLong(endpoint -> endpoint.ended() - endpoint.failures())
+                .sum();
+    }
+
+    @Override
+    public void probe(String application) {
+        probes.probe(application, () -> {
+            if (answered.add(application)) {
+                onNews.run();
+            }
+        });
+    }
+
+    @Override
+    public boolean takeProbeAnswer(String application) {
+        return answered.remove(application);
+    }
+
+    @Override
+    public void onNews(Runnable listener) {
+        onNews = listener;
+        probes.onEjection(listener);
+    }
+
+    private Stream<UpstreamCondition.OfEndpoint> conditions(String application, ApplicationVersion version) {
+        Set<String> addresses = addresses(application, version);
+        return Stream.ofNullable(conditions.get(application))
+                .flatMap(condition -> condition.endpoints().stream())
+                .filter(endpoint -> addresses.contains(endpoint.backend()));
+    }
+
+    private Set<String> addresses(String application, ApplicationVersion version) {
+        if (known.isEmpty()) {
+            applications.get().forEach(status -> known.put(status.name(), status));
+            counters.putAll(traffic.endpoints().stream().collect(Collectors.groupingBy(EndpointCounters::application)));
+            traffic.conditions().forEach(condition -> conditions.put(condition.application(), condition));
+        }
+        ApplicationStatus status = known.get(application);
+        return status == null
+                ? Set.of()
+                : status.endpoints().stream()
+                        .filter(endpoint -> version.text().equals(Objects.requireNonNullElse(endpoint.version(), "")))
+                        .map(EndpointStatus::address)
+                        .collect(Collectors.toSet());
+    }
+
+    private VersionSample read(EndpointCounters endpoint, ApplicationVersion version) {
+        Reading reading = new Reading(version, endpoint.ended(), endpoint.failures());
+        now.put(endpoint, reading);
+        Reading last = before.get(endpoint);
+        if (last == null || !last.version().equals(version)) {
+            endpoint.takeLatencies();
+            return VersionSample.EMPTY;
+        }
+        return new VersionSample(
+                reading.requests() - last.requests(), reading.failures() - last.failures(), endpoint.takeLatencies());
+    }
+
+    /** Stops measuring the endpoints that nobody has asked about. */
+    @Override
+    public boolean endTick() {
+        before.keySet().stream()
+                .filter(endpoint -> !now.containsKey(endpoint))
+                .forEach(EndpointCounters::stopCollecting);
+        before = now;
+        now = new HashMap<>();
+        counters.clear();
+        known.clear();
+        conditions.clear();
+        return !before.isEmpty();
+    }
+}

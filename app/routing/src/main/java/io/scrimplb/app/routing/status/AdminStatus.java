@@ -1,0 +1,39 @@
+package io.scrimplb.app.routing.status;
+
+import io.scrimplb.app.core.certificates.CertificateStatus;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.control.ListenerStatus;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * What a process knows about itself and the cluster, as {@code /api/v1/status} shows it. On a backend it has no listeners, and only the applications that this backend
+ * announces.
+ *
+ * @param version of the program
+ * @param role {@code lb} or {@code backend}
+ * @param uptime since the start of the process
+ * @param secured whether members have to authenticate with a secret or a token
+ * @param revision of the current routing table; 0 on a backend
+ */
+public record AdminStatus(
+        String version,
+        String role,
+        Duration uptime,
+        boolean secured,
+        long revision,
+        List<MemberStatus> members,
+        List<ApplicationStatus> applications,
+        List<ListenerStatus> listeners,
+        List<CertificateStatus> certificates,
+        List<Problem> problems) {
+    public AdminStatus {
+        members = List.copyOf(members);
+        applications = List.copyOf(applications);
+        listeners = List.copyOf(listeners);
+        certificates = List.copyOf(certificates);
+        problems = List.copyOf(problems);
+    }
+}

@@ -1,0 +1,199 @@
+package io.scrimplb.app.routing.traffic;
+
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.proxy.telemetry.RecentPeriod;
+import io.scrimplb.proxy.telemetry.StatusClass;
+import io.scrimplb.proxy.telemetry.TrafficCounters;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+
+/** Finds applications whose clients get errors although endpoints pass their checks. Not thread-safe. */
+public final class HighErrorRate {
+    /** Share of requests that fail before an application counts as in trouble. */
+    public static final double FAILING = 0.03;
+
+    /** Errors per second. Fewer say nothing. */
+    public static final double FEWEST = 0.2;
+
+    /** Errors within the last seconds with which the problem begins. */
+    static final int FIRST_ERRORS = 3;
+
+    /** Without further requests the problem stays for so long, because nothing shows that it is over. */
+    static final Duration UNREFUTED = Duration.ofMinutes(1);
+
+    /** The errors of an outage are in the rates for so long after its end. */
+    static final Duration AFTER_OUTAGE = Duration.ofSeconds(10);
+
+    /** Share of the errors that come from one endpoint before it gets the blame. */
+    private static final double BLAMED = 0.8;
+
+    /** Share of its own requests that a blamed endpoint fails. */
+    private static final double SICK = 0.1;
+
+    /** Share of the requests that the other endpoints need to get. Without them there is nothing to compare with. */
+    private static final double COMPARED = 0.1;
+
+    /** How many times as often as the others a blamed endpoint fails. If all fail alike, the cause is elsewhere. */
+    private static final double WORSE = 3;
+
+    /** Per second. */
+    public record Rates(double requests, double errors) {
+        public static Rates of(TrafficStats figures) {
+            return new Rates(figures.requestsPerSecond(), figures.errorsPerSecond());
+        }
+
+        /** Without the errors of a maintenance, which an operator wants. */
+        public Rates unwanted(Map<ErrorCause, Double> causes) {
+            return new Rates(requests, errors - causes.getOrDefault(ErrorCause.MAINTENANCE, 0.0));
+        }
+
+        public double share() {
+            return requests > 0 ? Math.min(1, errors / requests) : 0;
+        }
+    }
+
+    private record Found(Problem problem, long nanos) {}
+
+    private final TrafficCounters traffic;
+    private final Map<String, Long> lastDown = new HashMap<>();
+    private Map<String, Found> present = Map.of();
+
+    public HighErrorRate(TrafficCounters traffic) {
+        this.traffic = traffic;
+    }
+
+    /** @param down names of the applications whose errors have a known cause */
+    public void find(
+            List<ApplicationStatus> applications,
+            Set<String> down,
+            long nowNanos,
+            BiConsumer<ApplicationStatus, Problem> to) {
+        down.forEach(name -> lastDown.put(name, nowNanos));
+        lastDown.values().removeIf(nanos -> nowNanos - nanos > AFTER_OUTAGE.toNanos());
+        Set<String> suspects = new HashSet<>(present.keySet());
+        traffic.requests().stream()
+                .filter(one -> one.recent(StatusClass.SERVER_ERROR, nowNanos) > 0)
+                .forEach(one -> suspects.add(one.application()));
+        traffic.endpoints().stream()
+                .filter(one -> one.recentFailures(nowNanos) > 0)
+                .forEach(one -> suspects.add(one.application()));
+        suspects.removeAll(lastDown.keySet());
+        Map<String, Found> before = present;
+        present = new HashMap<>();
+        if (suspects.isEmpty()) {
+            return;
+        }
+        TrafficSample sample = new TrafficSample(traffic, nowNanos, suspects::contains);
+        for (ApplicationStatus application : applications) {
+            String name = application.name();
+            if (suspects.contains(name)) {
+                Found known = before.get(name);
+                Rates rates = Rates.of(sample.application(name, 0));
+                boolean enough = known != null
+                        || Math.round(rates.errors() * RecentPeriod.RATE.seconds(nowNanos)) >= FIRST_ERRORS;
+                Function<EndpointStatus, Rates> ofEndpoint =
+                        endpoint -> Rates.of(sample.endpoint(name, endpoint.address()));
+                judge(application, rates, sample.errors(name), ofEndpoint)
+                        .filter(problem -> enough)
+                        .map(problem -> known != null && keepsBlame(known.problem(), problem, application, ofEndpoint)
+                                ? known.problem()
+                                : problem)
+                        .map(problem -> new Found(problem, nowNanos))
+                        .or(() -> Optional.ofNullable(known)
+                                .filter(last -> (rates.requests() == 0 || rates.share() == 1)
+                                        && nowNanos - last.nanos() < UNREFUTED.toNanos()))
+                        .ifPresent(found -> {
+                            present.put(name, found);
+                            to.accept(application, found.problem());
+                        });
+            }
+        }
+    }
+
+    /** In a quiet application the other endpoints often have no request to compare with. The blame stays until one of them fails too. */
+    static boolean keepsBlame(
+            Problem before, Problem now, ApplicationStatus application, Function<EndpointStatus, Rates> rates) {
+        return now.endpoint().isEmpty()
+                && application.endpoints().stream()
+                        .filter(one -> rates.apply(one).errors() > 0)
+                        .map(EndpointStatus::address)
+                        .toList()
+                        .equals(List.of(before.endpoint()));
+    }
+
+    /** The message has no figures, so that it is the same wherever and whenever somebody reads it. */
+    static Optional<Problem> judge(
+            ApplicationStatus application,
+            Rates all,
+            Map<ErrorCause, Double> causes,
+            Function<EndpointStatus, Rates> rates) {
+        Rates unwanted = all.unwanted(causes);
+        Optional<EndpointStatus> blamed = blamed(application.endpoints(), rates);
+        boolean sick = blamed.filter(one -> rates.apply(one).share() > SICK).isPresent();
+        // The errors of one that was just taken out of service are still in the figures.
+        boolean helped = blamed.filter(one -> !one.serves()).isPresent();
+        if (unwanted.errors() < FEWEST || helped || (unwanted.share() < FAILING && !sick)) {
+            return Optional.empty();
+        }
+        String name = application.name();
+        boolean others =
+                application.endpoints().stream().filter(EndpointStatus::serves).count() > 1;
+        String why = blamed.map(one -> "the errors come from " + one.label()
+                        + ", which passes its checks: look into its log" + (others ? ", or drain it" : ""))
+                .or(() -> causes.entrySet().stream()
+                        // An application with a password has errors by clients all the time.
+                        .filter(cause -> cause.getKey() != ErrorCause.MAINTENANCE
+                                && !cause.getKey().isByClient())
+                        .max(Map.Entry.comparingByValue())
+                        .map(cause -> "the load balancer gives the cause "
+                                + cause.getKey().label() + ": "
+                                + cure(cause.getKey().label(), name)))
+                .orElse(
+                        "the application itself answers with errors: look into its log, and at what it uses, such as a database");
+        return Optional.of(new Problem(Subject.application(name), why)
+                .as(unwanted.share() < FAILING ? Problem.Severity.WARNING : Problem.Severity.ERROR)
+                .called(Problem.FAILING, "Requests to " + name + " fail")
+                .blaming(blamed.map(EndpointStatus::address).orElse("")));
+    }
+
+    private static String cure(String cause, String application) {
+        return switch (cause) {
+            case "upstream-reset", "bad-response" ->
+                "set the protocol that the application speaks, such as https, or look into its log";
+            case "upstream-timeout" -> "make the application faster, or raise timeouts.first-byte";
+            case "overloaded" -> "add an endpoint, or raise max-in-flight";
+            default -> "'scrimp status " + application + "' shows the last failures";
+        };
+    }
+
+    /** The endpoint from which nearly all errors come, if there are others that work. */
+    private static Optional<EndpointStatus> blamed(
+            List<EndpointStatus> endpoints, Function<EndpointStatus, Rates> rates) {
+        double requests =
+                endpoints.stream().map(rates).mapToDouble(Rates::requests).sum();
+        double errors = endpoints.stream().map(rates).mapToDouble(Rates::errors).sum();
+        return endpoints.stream()
+                .max(Comparator.comparingDouble(one -> rates.apply(one).errors()))
+                .filter(worst -> {
+                    Rates own = rates.apply(worst);
+                    Rates others = new Rates(requests - own.requests(), errors - own.errors());
+                    return errors > 0
+                            && own.errors() >= BLAMED * errors
+                            && others.requests() > 0
+                            && others.requests() >= COMPARED * requests
+                            && own.share() >= WORSE * others.share();
+                });
+    }
+}

@@ -1,0 +1,31 @@
+package io.scrimplb.app.routing.traffic;
+
+import io.scrimplb.proxy.telemetry.TrafficCounters;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The recent traffic of this load balancer.
+ *
+ * @param p99Seconds 0 without requests
+ */
+public record TrafficLoad(double requestsPerSecond, long inFlight, double p99Seconds) {
+    /** The name of all traffic in {@link #measure}. */
+    public static final String TOTAL = "";
+
+    /** The traffic of some applications by their names, and {@link #TOTAL}. */
+    public static Map<String, TrafficLoad> measure(TrafficCounters traffic, List<String> applications) {
+        TrafficSample sample = new TrafficSample(traffic, System.nanoTime());
+        Map<String, TrafficStats> all = sample.all();
+        Map<String, TrafficLoad> loads = new HashMap<>();
+        applications.forEach(name -> loads.put(name, of(all.getOrDefault(name, new TrafficStats()))));
+        loads.put(TOTAL, of(all.values().stream().reduce(new TrafficStats(), TrafficStats::add)));
+        return loads;
+    }
+
+    private static TrafficLoad of(TrafficStats figures) {
+        double p99 = figures.latencies().count() == 0 ? 0 : figures.latencies().percentile(0.99);
+        return new TrafficLoad(figures.requestsPerSecond(), figures.inFlight(), p99);
+    }
+}

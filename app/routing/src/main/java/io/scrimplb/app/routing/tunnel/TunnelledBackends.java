@@ -1,0 +1,287 @@
+package io.scrimplb.app.routing.tunnel;
+
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.routing.tunnel.PathChoice.Answer;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.membership.TunnelPort;
+import io.scrimplb.proxy.FailingEndpoint;
+import io.scrimplb.proxy.ProxyEngine;
+import io.scrimplb.proxy.UnhealthyEndpoint;
+import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.health.EjectionReason;
+import io.scrimplb.proxy.tunnel.TunnelHub;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The backends with tunnels, at a load balancer. Stands between the cluster and the registry, and turns the announcement of such a backend
+ * into that of an ordinary one at a {@link io.scrimplb.proxy.spec.TunnelAddress}. Has no thread until the first one comes. Thread-safe.
+ */
+public final class TunnelledBackends implements MembershipEvents, Feature {
+    /** A tunnel that is down for longer is a problem. Opening one takes less. */
+    static final Duration MISSING_AFTER = Duration.ofSeconds(5);
+
+    /** Enough for a lost packet, which is sent again after 1 s. */
+    private static final Duration CONNECT = Duration.ofMillis(1_500);
+
+    private static final Duration TICK = Duration.ofMillis(500);
+
+    /** While nothing is new or fails, only one of so many ticks looks at the backends. */
+    private static final int CALM_TICKS = 4;
+
+    private static final Logger log = LoggerFactory.getLogger(TunnelledBackends.class);
+
+    private final ProxyEngine proxy;
+    private final TunnelHub hub;
+    private final MembershipEvents next;
+    private final TunnelAddresses addresses;
+
+    /** Those in the cluster, by id. */
+    private final Map<String, TunnelledBackend> backends = new HashMap<>();
+
+    private List<Member> members = List.of();
+    private Set<InetAddress> otherLoadBalancers = Set.of();
+    private final Worker worker = Worker.named("tunnels");
+    private boolean ticking;
+    private long calmTicks;
+    private boolean closed;
+
+    /** @param next gets views, announcements and troubles */
+    public TunnelledBackends(ProxyEngine proxy, MembershipEvents next) {
+        this.proxy = proxy;
+        this.hub = proxy.tunnels();
+        this.next = next;
+        this.addresses = new TunnelAddresses(hub::unbind);
+    }
+
+    @Override
+    public void open(FeatureContext context) {
+        context.addListener(this);
+        context.addProblems(() -> problems(Instant.now()));
+    }
+
+    @Override
+    public synchronized void viewChanged(ClusterView view) {
+        members = view.members();
+        otherLoadBalancers = members.stream()
+                .filter(member -> member.role() == Role.LOAD_BALANCER && !member.equals(view.self()))
+                .map(member -> member.address().getAddress())
+                .collect(Collectors.toSet());
+        if (!backends.isEmpty()) {
+            backends.keySet().retainAll(present());
+        }
+        for (TunnelledBackend backend : backends.values()) {
+            if (backend.path.isAnyDirect() && isAtOtherLoadBalancer(backend)) {
+                backend.path.reset();
+                backend.announceTo(next);
+            }
+        }
+        next.viewChanged(view);
+    }
+
+    private Set<String> present() {
+        return members.stream().map(Member::id).collect(Collectors.toSet());
+    }
+
+    @Override
+    public void problemFound(String message) {
+        next.problemFound(message);
+    }
+
+    @Override
+    public void notFound(String message) {
+        next.notFound(message);
+    }
+
+    @Override
+    public synchronized void announced(Member member, Announcement announcement, MemberFacts facts) {
+        if (announcement.tunnel() == TunnelMode.OFF) {
+            backends.remove(member.id());
+            next.announced(member, announcement, facts);
+            return;
+        }
+        TunnelledBackend backend =
+                backends.computeIfAbsent(member.id(), id -> new TunnelledBackend(member, announcement, facts));
+        backend.announced(announcement, facts);
+        Set<String> present = present();
+        backend.address = addresses.of(member, facts.claims(), present);
+        backend.address.ifPresent(address -> hub.bind(TunnelPort.holder(member), address));
+        backend.announceTo(next);
+        if (!present.contains(member.id())) {
+            // Its last word came after the view without it, and no other view has to follow.
+            backends.remove(member.id());
+        }
+        if (!ticking) {
+            ticking = true;
+            worker.every(Duration.ZERO, TICK, this::tickIfNeeded);
+        }
+        calmTicks = 0;
+    }
+
+    private synchronized void tickIfNeeded() {
+        boolean calm = true;
+        boolean direct = false;
+        for (TunnelledBackend backend : backends.values()) {
+            calm &= backend.downSince == null && !backend.probing;
+            direct |= backend.path.isAnyDirect();
+        }
+        calm &= !direct || (proxy.failing().isEmpty() && proxy.unhealthy().isEmpty());
+        calmTicks = calm ? calmTicks + 1 : 0;
+        if (calmTicks < 2 * CALM_TICKS || calmTicks % CALM_TICKS == 0) {
+            tick();
+        }
+    }
+
+    synchronized void tick() {
+        Set<String> failing =
+                backends.values().stream().anyMatch(backend -> backend.path.isAnyDirect()) ? failing() : Set.of();
+        for (TunnelledBackend backend : backends.values()) {
+            if (backend.address.filter(hub::isOpen).isPresent()) {
+                backend.downSince = null;
+            } else if (backend.downSince == null) {
+                backend.downSince = Instant.now();
+            }
+            backend.address.ifPresent(address -> probeIfDue(backend, address, failing));
+        }
+    }
+
+    /** The endpoints that may accept no connections. One that is only slow needs no further ones. */
+    private Set<String> failing() {
+        return Stream.concat(
+                        proxy.failing().stream()
+                                .filter(endpoint -> endpoint.reason() == EjectionReason.UNREACHABLE)
+                                .map(FailingEndpoint::address),
+                        proxy.unhealthy().stream().map(UnhealthyEndpoint::address))
+                .collect(Collectors.toSet());
+    }
+
+    private void probeIfDue(TunnelledBackend backend, InetAddress tunnel, Set<String> failing) {
+        InetAddress direct = backend.directAddress().orElse(null);
+        if (direct == null || backend.probing || backend.isLeaving() || isAtOtherLoadBalancer(backend)) {
+            return;
+        }
+        if (!backend.path.isAnyDirect()
+                && hub.ends(tunnel).filter(backend::isConfirmedBy).isEmpty()) {
+            return;
+        }
+        Map<TunnelledBackend.Ways, CompletableFuture<Answer>> answers = new HashMap<>();
+        for (var ways : backend.path.due(one -> failing.contains(Endpoint.label(one.direct())), System.nanoTime())) {
+            boolean inUse = backend.path.isDirect(ways);
+            answers.put(
+                    ways,
+                    probe(ways.direct(), Answer.DIRECTLY)
+                            .thenCompose(answer -> answer == Answer.NONE && inUse
+                                    ? probe(ways.through(tunnel), Answer.ONLY_THROUGH_TUNNEL)
+                                    : CompletableFuture.completedFuture(answer)));
+        }
+        if (!answers.isEmpty()) {
+            backend.probing = true;
+            // Not on the event loop that has the last answer, which must not wait for the lock.
+            var unused = CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
+                    .thenRunAsync(() -> probed(backend, direct, answers), worker);
+        }
+    }
+
+    /** The registry would refuse the address: the connections of such a backend may come through a port that is forwarded there. */
+    private boolean isAtOtherLoadBalancer(TunnelledBackend backend) {
+        return backend.hasToken()
+                && backend.directAddress().filter(otherLoadBalancers::contains).isPresent();
+    }
+
+    private CompletableFuture<Answer> probe(InetSocketAddress endpoint, Answer ifReached) {
+        CompletableFuture<Answer> answer = new CompletableFuture<>();
+        proxy.reach(endpoint, CONNECT, reached -> answer.complete(reached ? ifReached : Answer.NONE));
+        return answer;
+    }
+
+    private synchronized void probed(
+            TunnelledBackend backend,
+            InetAddress direct,
+            Map<TunnelledBackend.Ways, CompletableFuture<Answer>> answers) {
+        backend.probing = false;
+        boolean same = backends.get(backend.member.id()) == backend
+                && backend.directAddress().equals(Optional.of(direct));
+        if (!same || closed || isAtOtherLoadBalancer(backend)) {
+            return;
+        }
+        boolean changed = false;
+        for (var answer : answers.entrySet()) {
+            if (backend.path.answered(answer.getKey(), answer.getValue().join())) {
+                changed = true;
+                log.info(
+                        "the endpoint at {} is reached {} now",
+                        Endpoint.label(answer.getKey().direct()),
+                        backend.path.isDirect(answer.getKey()) ? "directly" : "through its tunnel");
+            }
+        }
+        if (changed) {
+            backend.announceTo(next);
+        }
+    }
+
+    /** Backends that cannot be reached for want of a tunnel, or whose tunnel leads back here. */
+    synchronized List<Problem> problems(Instant now) {
+        List<Problem> problems = new ArrayList<>();
+        for (TunnelledBackend backend : backends.values()) {
+            backend.atOwnListener().stream()
+                    .limit(1)
+                    .forEach(one -> problems.add(new Problem(
+                            Subject.application(one.name()),
+                            "it and the load balancer cannot both have port " + one.applicationPort()
+                                    + "/udp of one machine; change one of the two")));
+            Instant since = backend.downSince;
+            if (since == null || backend.isDirect() || backend.isLeaving()) {
+                continue;
+            }
+            Subject object = new Subject("tunnel of", backend.member.name().replaceAll("[^A-Za-z0-9._-]", "_"));
+            if (backend.address.isEmpty()) {
+                problems.add(new Problem(
+                        object,
+                        "is refused, so its applications are left out: a load balancer takes "
+                                + TunnelAddresses.MAX_BACKENDS + " tunnels, and " + TunnelAddresses.MAX_OF_ONE_TOKEN
+                                + " from join tokens that allow the same; set tunnel to off for backends in a private network, and restart this one",
+                        since));
+            } else if (since.plus(MISSING_AFTER).isBefore(now)) {
+                problems.add(new Problem(
+                        object, "is down, so its applications get no requests; scrimp status there says why", since));
+            }
+        }
+        return problems;
+    }
+
+    @Override
+    public void leave() {
+        close();
+    }
+
+    /** Asks the backends to connect to the next process. Call it when the cluster port is closed. The tunnels go on working. */
+    @Override
+    public synchronized void close() {
+        closed = true;
+        worker.close();
+        hub.goAway();
+    }
+}

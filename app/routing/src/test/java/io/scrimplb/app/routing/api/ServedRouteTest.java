@@ -1,0 +1,33 @@
+package io.scrimplb.app.routing.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.routing.control.ListenerStatus;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ServedRouteTest {
+    private static final List<ListenerStatus> LISTENERS = List.of(
+            new ListenerStatus("80", "0.0.0.0:80", "http", true),
+            new ListenerStatus("443", "0.0.0.0:443", "https", true),
+            new ListenerStatus("8080", "0.0.0.0:8080", "http", false),
+            new ListenerStatus("5432", "0.0.0.0:5432", "tcp", true));
+
+    @Test
+    void routesAreShownAsClientsUseThem() {
+        assertThat(ServedRoute.of(
+                        List.of(
+                                ":443 shop.example.com/cart",
+                                ":80 */",
+                                ":8080 [2001:db8::1]/",
+                                ":5432 tcp",
+                                ":443 mail.example.com tls"),
+                        LISTENERS))
+                .containsExactly(
+                        new ServedRoute("https://shop.example.com/cart", "443", true),
+                        new ServedRoute("http://*/", "80", true),
+                        new ServedRoute("http://[2001:db8::1]:8080/", "8080", false),
+                        new ServedRoute("tcp://*:5432", "5432", true),
+                        new ServedRoute("tls://mail.example.com:443", "443", true));
+    }
+}

@@ -1,0 +1,48 @@
+package io.scrimplb.app.routing.balancer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.testing.TestClock;
+import java.time.Instant;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class IsolationProblemTest {
+    private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+
+    private final TestClock clock = new TestClock(START);
+    private Optional<String> why = Optional.of("no answer");
+    private final IsolationProblem isolation = new IsolationProblem(() -> why, clock);
+
+    private Optional<Problem> afterTheGracePeriod() {
+        assertThat(isolation.check()).isEmpty();
+        clock.advance(IsolationProblem.GRACE_PERIOD);
+        return isolation.check();
+    }
+
+    @Test
+    void itKeepsItsTimeWhenTheReasonChanges() {
+        assertThat(afterTheGracePeriod().orElseThrow().message()).endsWith("knows no announced application: no answer");
+
+        why = Optional.of("a member answers");
+        Problem later = isolation.check().orElseThrow();
+        assertThat(later.message()).endsWith("a member answers");
+        assertThat(later.since()).isEqualTo(START);
+    }
+
+    @Test
+    void itEndsWithItsReasonAndBeginsAnew() {
+        assertThat(afterTheGracePeriod()).isPresent();
+        why = Optional.empty();
+        assertThat(isolation.check()).isEmpty();
+
+        why = Optional.of("no answer");
+        assertThat(afterTheGracePeriod().orElseThrow().since()).isEqualTo(START.plus(IsolationProblem.GRACE_PERIOD));
+    }
+
+    @Test
+    void itHasTheObjectThatTheStatusCommandLooksFor() {
+        assertThat(afterTheGracePeriod().orElseThrow().object()).isEqualTo("seeds");
+    }
+}

@@ -1,0 +1,427 @@
+package io.scrimplb.app.routing.control;
+
+import static io.scrimplb.app.routing.registry.TestCluster.http;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
+
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.registry.LeasedApplication;
+import io.scrimplb.app.routing.registry.MemberChange;
+import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.app.routing.registry.SavedBackend;
+import io.scrimplb.app.routing.registry.TestCluster;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.SpecProblem;
+import io.scrimplb.testing.AdjustedClock;
+import io.scrimplb.testing.Part;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+class ControlLoopTest {
+    private static final MemberFacts FACTS =
+            new MemberFacts(Claims.UNLIMITED, Optional.of(InetAddress.getLoopbackAddress()));
+    private static final Member SELF =
+            new Member("00000000", "lb", Role.LOAD_BALANCER, new InetSocketAddress("10.0.0.1", 9999));
+
+    private final List<ProxySpec> applied = new CopyOnWriteArrayList<>();
+    private final List<MemberChange> changes = new CopyOnWriteArrayList<>();
+    /** How far the clock of the machine is ahead. */
+    private final AtomicReference<Duration> ahead = new AtomicReference<>(Duration.ZERO);
+
+    private volatile Set<String> known = Set.of();
+    private volatile boolean servable;
+    private ControlLoop loop;
+
+    private ControlLoop start(
+            Function<ProxySpec, List<SpecProblem>> proxy, Duration swapInterval, Duration retryInterval) {
+        Clock clock = new AdjustedClock(Clock.systemUTC(), ahead::get);
+        Registry registry =
+                new Registry(TestCluster.policy(List.of()), clock, TestCluster.NO_CERTIFICATES, TestCluster.HEAP);
+        ControlOutput output = new ControlOutput() {
+            @Override
+            public List<SpecProblem> apply(ProxySpec spec) {
+                return proxy.apply(spec);
+            }
+
+            @Override
+            public void memberChanged(MemberChange change) {
+                changes.add(change);
+            }
+
+            @Override
+            public void handlesKnown(Map<String, String> handles) {
+                known = Set.copyOf(handles.values());
+            }
+
+            @Override
+            public void backendsKnown(List<SavedBackend> backends, boolean complete) {
+                servable = complete;
+            }
+        };
+        loop = new ControlLoop(registry, output, new ControlLoop.Timing(swapInterval, retryInterval), clock);
+        loop.start(TestCluster.policy(List.of()), List.of(), List.of(), List.of(), TestCluster.NO_CERTIFICATES);
+        return loop;
+    }
+
+    private List<SpecProblem> record(ProxySpec spec) {
+        applied.add(spec);
+        return List.of();
+    }
+
+    @AfterEach
+    void close() {
+        loop.close();
+    }
+
+    private static Member backend(int number) {
+        return new Member(
+                String.format("%08x", number),
+                "web" + number,
+                Role.BACKEND,
+                new InetSocketAddress("10.1.0." + number, 9999));
+    }
+
+    private static ClusterView view(Member... others) {
+        List<Member> members = new ArrayList<>(List.of(SELF));
+        members.addAll(List.of(others));
+        return new ClusterView(SELF, members, Set.of());
+    }
+
+    private static Announcement announcement(long revision, Application... applications) {
+        return new Announcement(revision, null, List.of(applications));
+    }
+
+    private ProxySpec last() {
+        return applied.get(applied.size() - 1);
+    }
+
+    @Test
+    void theFirstSpecIsInForceWhenStartReturns() {
+        start(this::record, Duration.ofMillis(20), Duration.ofSeconds(5));
+        assertThat(applied).hasSize(1);
+        assertThat(loop.status().revision()).isEqualTo(1);
+        assertThat(loop.status().listeners())
+                .containsExactly(new ListenerStatus("8080", "127.0.0.1:8080", "http", true));
+    }
+
+    @Test
+    void aClusterWithoutBackendsIsNoReasonToLetClientsIn() {
+        start(this::record, Duration.ZERO, Duration.ofSeconds(5));
+        loop.viewChanged(view());
+        await().until(() -> loop.status().settled());
+        assertThat(servable).isFalse();
+
+        loop.viewChanged(view(backend(1)));
+        loop.announced(backend(1), announcement(1, http("blog")), FACTS);
+        await().until(() -> servable);
+    }
+
+    @Test
+    void routesThatStillWaitForTheirSwapAreNoReasonToLetClientsIn() {
+        start(this::record, Duration.ofHours(1), Duration.ofHours(1));
+        loop.viewChanged(view(backend(1)));
+        loop.announced(backend(1), announcement(1, http("blog")), FACTS);
+
+        loop.problemFound("a member was refused");
+        await().until(() -> !loop.status().problems().isEmpty());
+
+        assertThat(last().routes()).isEmpty();
+        assertThat(servable).isFalse();
+    }
+
+    @Test
+    void anAnnouncedApplicationIsAppliedAndShown() {
+        start(this::record, Duration.ofMillis(20), Duration.ofSeconds(5));
+        loop.viewChanged(view(backend(1)));
+        loop.announced(backend(1), announcement(1, http("blog")), FACTS);
+        await().until(() -> last().routes().size() == 1);
+        await().until(() -> loop.status().registry().applications().size() == 1);
+        assertThat(changes).extracting(MemberChange::role).containsExactly(Role.LOAD_BALANCER, Role.BACKEND);
+    }
+
+    @Test
+    void aChangeIsCompleteWhenItIsInForceAlsoIfItChangesNothing() throws Exception {
+        start(this::record, Duration.ofMillis(20), Duration.ofSeconds(5));
+        LeasedApplication blog =
+                new LeasedApplication("blog@10.0.0.7:3000", InetAddress.getByName("10.0.0.7"), http("blog"), FACTS);
+
+        for (int i = 0; i < 2; i++) {
+            ControlStatus status =
+                    loop.change(registry -> registry.leased(blog)).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+
+            assertThat(last().routes()).hasSize(1);
+            assertThat(status.registry().leases()).hasSize(1);
+        }
+        assertThat(applied).hasSize(2);
+    }
+
+    @Test
+    void aChangeThatThrowsFails() {
+        start(this::record, Duration.ZERO, Duration.ofSeconds(5));
+        RuntimeException bug = new IllegalStateException("this stack trace is part of a test");
+
+        CompletableFuture<ControlStatus> result = loop.change(registry -> {
+            throw bug;
+        });
+
+        assertThatThrownBy(() -> result.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+                .hasCause(bug);
+    }
+
+    @Test
+    void anErrorInOneChangeDoesNotLoseTheChangesBehindIt() {
+        start(this::record, Duration.ZERO, Duration.ofSeconds(5));
+        CountDownLatch posted = new CountDownLatch(1);
+        loop.ask(registry -> {
+                    // Both are posted while the control thread is busy, so it takes them together.
+                    loop.change(known -> {
+                        throw new StackOverflowError("this stack trace is part of a test");
+                    });
+                    return loop.change(known -> {
+                        posted.countDown();
+                        return false;
+                    });
+                })
+                .join();
+
+        loop.change(registry -> false).join();
+
+        assertThat(posted.getCount()).isZero();
+    }
+
+    @Test
+    void aChangeIsNotCompleteWhileTheProxyRefusesItsSpec() throws Exception {
+        AtomicBoolean failing = new AtomicBoolean();
+        CountDownLatch failed = new CountDownLatch(1);
+        start(
+                spec -> {
+                    if (failing.get()) {
+                        failed.countDown();
+                        throw new IllegalStateException("this stack trace is part of a test");
+                    }
+                    return record(spec);
+                },
+                Duration.ZERO,
+                Duration.ofHours(1));
+        LeasedApplication blog =
+                new LeasedApplication("blog@10.0.0.7:3000", InetAddress.getByName("10.0.0.7"), http("blog"), FACTS);
+        failing.set(true);
+        CompletableFuture<ControlStatus> result = loop.change(registry -> registry.leased(blog));
+        failed.await();
+
+        // The second answer shows that a whole turn has passed.
+        loop.ask(registry -> true).join();
+        loop.ask(registry -> true).join();
+        assertThat(result).isNotDone();
+
+        failing.set(false);
+        loop.applyAgain();
+        result.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        assertThat(last().routes()).hasSize(1);
+    }
+
+    /** So that a backend that drains gets no request from a load balancer that has just started. */
+    @Test
+    void theNamesOfMembersAreKnownBeforeTheirEndpointsAreRouted() {
+        Set<String> strangers = ConcurrentHashMap.newKeySet();
+        start(
+                spec -> {
+                    spec.upstreams().stream()
+                            .flatMap(upstream -> upstream.endpoints().stream())
+                            .map(EndpointSpec::member)
+                            .filter(member -> !known.contains(member))
+                            .forEach(strangers::add);
+                    return record(spec);
+                },
+                Duration.ofMillis(20),
+                Duration.ofSeconds(5));
+        loop.viewChanged(view(backend(1)));
+        loop.announced(backend(1), announcement(1, http("blog")), FACTS);
+        await().until(() -> last().routes().size() == 1);
+        assertThat(strangers).isEmpty();
+    }
+
+    @Test
+    void theOnlyBackendOfAnApplicationCanRestartWhileTheClockIsSet() {
+        start(this::record, Duration.ZERO, Duration.ofSeconds(5));
+        loop.viewChanged(view(backend(1)));
+        loop.announced(backend(1), announcement(1, http("blog")), FACTS);
+        loop.announced(backend(1), new Announcement(2, null, List.of(http("blog")), true), FACTS);
+        loop.viewChanged(view());
+
+        loop.change(registry -> {
+                    ahead.set(Duration.ofDays(3));
+                    return false;
+                })
+                .join();
+
+        loop.change(registry -> true).join();
+        assertThat(last().upstreams().get(0).endpoints()).hasSize(1);
+    }
+
+    @Test
+    @Tag(Part.TIMING)
+    void aBurstOfJoinsIsAFewSwaps() {
+        start(this::record, Duration.ofSeconds(1), Duration.ofSeconds(5));
+        Member[] members = new Member[100];
+        for (int i = 0; i < members.length; i++) {
+            members[i] = backend(i + 1);
+            Member[] present = new Member[i + 1];
+            System.arraycopy(members, 0, present, 0, i + 1);
+            loop.viewChanged(view(present));
+            loop.announced(members[i], announcement(1, http("blog")), FACTS);
+        }
+        await().until(() -> !last().upstreams().isEmpty()
+                && last().upstreams().get(0).endpoints().size() == 100);
+        assertThat(applied).hasSizeLessThan(6);
+    }
+
+    @Test
+    void aFailedBindIsRetriedAndShownUntilItSucceeds() {
+        CountDownLatch freed = new CountDownLatch(1);
+        start(
+                spec -> {
+                    applied.add(spec);
+                    return freed.getCount() == 0
+                            ? List.of()
+                            : List.of(new SpecProblem(SpecProblem.Kind.LISTENER, "8080", "port 8080 is taken", true));
+                },
+                Duration.ZERO,
+                Duration.ofMillis(50));
+        assertThat(loop.status().problems()).extracting(Problem::message).containsExactly("port 8080 is taken");
+        assertThat(loop.status().listeners()).extracting(ListenerStatus::bound).containsExactly(false);
+        await().until(() -> applied.size() >= 3);
+        freed.countDown();
+        await().until(() -> loop.status().problems().isEmpty());
+        assertThat(loop.status().listeners()).extracting(ListenerStatus::bound).containsExactly(true);
+    }
+
+    @Test
+    void aFailedSwapIsRetried() {
+        AtomicInteger calls = new AtomicInteger();
+        start(
+                spec -> {
+                    if (calls.incrementAndGet() == 2) {
+                        throw new IllegalStateException("the proxy has a bad day (this stack trace is part of a test)");
+                    }
+                    return record(spec);
+                },
+                Duration.ZERO,
+                Duration.ofMillis(50));
+        loop.viewChanged(view(backend(1)));
+        loop.announced(backend(1), announcement(1, http("blog")), FACTS);
+        await().until(() -> last().routes().size() == 1);
+    }
+
+    @Test
+    void onlyTheLatestAnnouncementOfAMemberIsHandledAfterABusyTime() throws InterruptedException {
+        CountDownLatch entered = new CountDownLatch(1);
+        CountDownLatch release = new CountDownLatch(1);
+        AtomicInteger calls = new AtomicInteger();
+        start(
+                spec -> {
+                    if (calls.incrementAndGet() == 2) {
+                        entered.countDown();
+                        awaitQuietly(release);
+                    }
+                    return record(spec);
+                },
+                Duration.ZERO,
+                Duration.ofSeconds(5));
+        loop.viewChanged(view(backend(1)));
+        loop.announced(backend(1), announcement(1, http("app1")), FACTS);
+        assertThat(entered.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        for (int revision = 2; revision <= 10_000; revision++) {
+            loop.announced(backend(1), announcement(revision, http("app" + revision)), FACTS);
+        }
+        release.countDown();
+        await().until(() ->
+                last().routes().stream().anyMatch(route -> route.upstream().equals("app10000")));
+        assertThat(applied).hasSizeLessThan(6);
+    }
+
+    @Test
+    void theStatusShowsWhetherEveryBackendHasAnnounced() {
+        start(this::record, Duration.ZERO, Duration.ofSeconds(5));
+        assertThat(loop.status().settled()).isFalse();
+        loop.viewChanged(view(backend(1)));
+        await().until(() -> loop.status().registry().members().size() == 2);
+        assertThat(loop.status().settled()).isFalse();
+        loop.announced(backend(1), announcement(1), FACTS);
+        await().until(() -> loop.status().settled());
+    }
+
+    @Test
+    void anEndpointThatIsForbiddenLaterIsRemoved() {
+        start(this::record, Duration.ZERO, Duration.ofSeconds(5));
+        loop.viewChanged(view(backend(1)));
+        loop.announced(backend(1), announcement(1, http("blog")), FACTS);
+        await().until(() -> last().upstreams().size() == 1);
+        loop.policy(TestCluster.forbidding(new InetSocketAddress("10.1.0.1", 3000)));
+        await().until(() -> last().upstreams().get(0).endpoints().isEmpty());
+    }
+
+    @Test
+    void aProblemOfTheClusterIsShown() {
+        start(this::record, Duration.ofMillis(20), Duration.ofSeconds(5));
+        loop.problemFound("the seed 10.0.0.9:9999 does not answer");
+        await().until(() -> loop.status().problems().stream()
+                .anyMatch(problem -> problem.message().contains("10.0.0.9")));
+    }
+
+    /** The loop also wakes up every 30 seconds, which would hide a missed wake-up from the other tests. */
+    @Test
+    @Tag(Part.TIMING)
+    void eventsAndRetriesWakeTheLoop() {
+        assertTimeout(Duration.ofSeconds(10), this::aFailedSwapIsRetried);
+    }
+
+    @Test
+    void aClosedLoopAppliesNothing() {
+        start(this::record, Duration.ZERO, Duration.ofMillis(20));
+        loop.close();
+        int before = applied.size();
+        loop.viewChanged(view(backend(1)));
+        loop.announced(backend(1), announcement(1, http("blog")), FACTS);
+        loop.close();
+        assertThat(applied).hasSize(before);
+    }
+
+    private static void awaitQuietly(CountDownLatch latch) {
+        try {
+            latch.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,90 @@
+package io.scrimplb.app.routing.local.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.scrimplb.app.core.config.AllowedDirs;
+import io.scrimplb.app.core.process.Worker;
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class UnixSocketsTest {
+
+    private static final int ATTEMPTS = 10_000;
+
+    @TempDir
+    Path directory;
+
+    @ParameterizedTest
+    @ValueSource(strings = {"run/s", "run"})
+    void aLinkThatIsSwappedInForAMomentNeverLeadsOut(String swapped) throws Exception {
+        Path inside = directory.resolve("in");
+        Path outside = directory.resolve("out");
+        AllowedDirs allowed = AllowedDirs.of(List.of(inside));
+        Path socket = inside.resolve("run/s");
+        try (ServerSocketChannel own = listen(socket);
+                ServerSocketChannel foreign = listen(outside.resolve("run/s"))) {
+            Path name = inside.resolve(swapped);
+            Path link = Files.createSymbolicLink(name.resolveSibling("link"), outside.resolve(swapped));
+            Path aside = name.resolveSibling("aside");
+            AtomicBoolean done = new AtomicBoolean();
+            CompletableFuture<?> attacker = Worker.callOnce("attacker", () -> {
+                while (!done.get()) {
+                    Files.move(name, aside, StandardCopyOption.ATOMIC_MOVE);
+                    Files.move(link, name, StandardCopyOption.ATOMIC_MOVE);
+                    Files.move(name, link, StandardCopyOption.ATOMIC_MOVE);
+                    Files.move(aside, name, StandardCopyOption.ATOMIC_MOVE);
+                }
+                return true;
+            });
+            try {
+                for (int i = 0; i < ATTEMPTS; i++) {
+                    boolean connected = connects(socket, allowed);
+                    wasReached(own);
+                    assertThat(wasReached(foreign) && connected)
+                            .as("attempt %d leads out", i)
+                            .isFalse();
+                }
+            } finally {
+                done.set(true);
+                attacker.get();
+            }
+
+            await().until(() -> connects(socket, allowed));
+        }
+    }
+
+    private static ServerSocketChannel listen(Path socket) throws IOException {
+        Files.createDirectories(socket.getParent());
+        ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+        server.bind(UnixDomainSocketAddress.of(socket)).configureBlocking(false);
+        return server;
+    }
+
+    private static boolean connects(Path socket, AllowedDirs allowed) {
+        try {
+            UnixSockets.connect(socket, allowed).close();
+            return true;
+        } catch (IOException refused) {
+            return false;
+        }
+    }
+
+    private static boolean wasReached(ServerSocketChannel server) throws IOException {
+        try (SocketChannel accepted = server.accept()) {
+            return accepted != null;
+        }
+    }
+}

@@ -1,0 +1,247 @@
+package io.scrimplb.app.routing.registry;
+
+import static io.scrimplb.app.routing.registry.TestCluster.http;
+import static io.scrimplb.app.routing.registry.TestCluster.httpAt;
+import static io.scrimplb.app.routing.registry.TestCluster.token;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.core.config.SharedConfigReader;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.PortRange;
+import io.scrimplb.proxy.filter.ErrorPagesFilter;
+import io.scrimplb.proxy.spec.CompressSpec;
+import io.scrimplb.proxy.spec.EndpointTimeouts;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.HttpListenerSpec;
+import io.scrimplb.proxy.spec.LimitSpec;
+import io.scrimplb.proxy.spec.TimeoutSpec;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** What {@code plain-http}, {@code timeouts}, {@code error-pages} and {@code compress} do to the spec, and what a tenant cannot do with them. */
+final class RegistryApplicationSettingsTest {
+
+    private static final String PLAIN = "{'plain-http':true}";
+
+    private final TestCluster cluster = new TestCluster();
+
+    private static Application app(String name, String domain, String path, @Nullable String settings) {
+        return app(name, ApplicationProtocol.HTTP, domain, path, settings);
+    }
+
+    /** Single quotes in the settings stand for double ones. */
+    private static Application app(
+            String name, ApplicationProtocol protocol, String domain, String path, @Nullable String settings) {
+        ApplicationOptions options =
+                new ApplicationOptions(null, null, null, settings == null ? null : settings.replace('\'', '"'));
+        return new Application(name, List.of(domain), List.of(path), null, 3000, protocol, null, 100, options);
+    }
+
+    private TestCluster encrypted(Integer... plainPorts) {
+        return with(
+                new ListenerTlsPolicy(true, Set.of(plainPorts), OptionalInt.of(80), 443, true, false),
+                SharedConfig.EMPTY);
+    }
+
+    private TestCluster with(ListenerTlsPolicy tls, SharedConfig shared) {
+        cluster.registry.policy(new RegistryPolicy(
+                new ClaimPolicy(
+                        TestCluster.LISTEN_PORTS,
+                        List.of(),
+                        tls.on() ? 443 : TestCluster.DEFAULT_PORT,
+                        ApplicationDefaults.BUILT_IN.with(shared),
+                        tls),
+                RegistryPolicy.Retention.defaults(),
+                new RegistryPolicy.Forwarding(
+                        InetAddress.getLoopbackAddress(),
+                        LimitSpec.defaults(),
+                        TimeoutSpec.defaults(),
+                        List.of(),
+                        List.of(),
+                        Duration.ofMinutes(10),
+                        List.of(),
+                        Optional.empty()),
+                Set.of(),
+                shared));
+        return cluster;
+    }
+
+    private static SharedConfig decided(String application, String settings) {
+        return SharedConfigReader.read(Map.of("applications", Map.of(application, settings.replace('\'', '"'))))
+                .config();
+    }
+
+    /** The routes of port 80, which has to redirect all that is not plain. */
+    private List<String> atPort80() {
+        assertThat(cluster.registry.spec().listeners())
+                .anyMatch(listener -> listener instanceof HttpListenerSpec http
+                        && http.name().equals("80")
+                        && http.redirectPort().isPresent());
+        return cluster.registry.spec().routes().stream()
+                .filter(route -> route.listener().equals("80"))
+                .flatMap(route -> route.pathPrefixes().stream()
+                        .map(path -> route.host() + path + (route.plain() ? " plain" : " redirected")))
+                .toList();
+    }
+
+    private List<String> problems(String about) {
+        return cluster.problems().stream().filter(line -> line.contains(about)).toList();
+    }
+
+    @Test
+    void plainHttpExemptsOnlyTheRequestsThatItsApplicationWouldGetByHttps() {
+        encrypted()
+                .backend(
+                        "web",
+                        app("old", "*.a.test", "/", PLAIN),
+                        app("admin", "www.a.test", "/admin", null),
+                        app("db", ApplicationProtocol.TLS, "db.a.test", "/", null));
+
+        assertThat(atPort80())
+                .containsExactlyInAnyOrder("*.a.test/ plain", "www.a.test/admin redirected", "db.a.test/ redirected");
+        assertThat(cluster.routes()).contains("443 *.a.test / old");
+        assertThat(cluster.registry.spec().upstreams())
+                .allMatch(upstream -> upstream.filters().isEmpty());
+
+        cluster.announce("web", app("old", "*.a.test", "/", null));
+        assertThat(atPort80()).isEmpty();
+    }
+
+    @Test
+    void port80AmongThePlainPortsStillRedirectsAllOthers() {
+        encrypted(80).backend("web", httpAt(80, "old"), http("blog", "blog.test"));
+
+        assertThat(atPort80()).containsExactlyInAnyOrder("*/ plain", "blog.test/ redirected");
+
+        cluster.announce("web", httpAt(80, "old", "blog.test"), http("blog", "blog.test"));
+        assertThat(atPort80()).contains("blog.test/ plain").doesNotContain("blog.test/ redirected");
+    }
+
+    @Test
+    void plainHttpAndErrorPagesOutliveTheLastBackend() {
+        encrypted()
+                .limited(
+                        "web",
+                        token("a.test"),
+                        app("old", "a.test", "/", "{'plain-http':true,'error-pages':{'503':'<p>'}}"));
+
+        cluster.announce("web", token("a.test"), new Announcement(9, null, List.of()));
+
+        assertThat(cluster.registry.spec().upstreams().get(0).endpoints()).isEmpty();
+        assertThat(atPort80()).containsExactly("a.test/ plain");
+        assertThat(cluster.registry.spec().upstreams().get(0).filters())
+                .hasOnlyElementsOfType(ErrorPagesFilter.class)
+                .hasSize(1);
+    }
+
+    @Test
+    void aTenantNeedsThePortInItsTokenUnlessTheOperatorSetsPlainHttp() {
+        Claims httpsOnly = new Claims(List.of("a.test"), List.of(PortRange.of(443)));
+        encrypted().limited("web", httpsOnly, app("old", "a.test", "/", PLAIN));
+
+        assertThat(atPort80()).containsExactly("a.test/ redirected");
+        assertThat(problems("plain-http")).singleElement().asString().contains("port 80", "join token");
+
+        with(new ListenerTlsPolicy(true, Set.of(), OptionalInt.of(80), 443, true, false), decided("old@a.test", PLAIN));
+        assertThat(atPort80()).containsExactly("a.test/ plain");
+
+        encrypted().announce("web", httpsOnly, new Announcement(9, null, List.of()));
+        assertThat(atPort80()).as("nor after it has left").containsExactly("a.test/ redirected");
+    }
+
+    @Test
+    void aTenantDoesNotExposeADomainOfAnotherOwner() {
+        encrypted().backend("web", app("shop", "shop.test", "/", null), app("wiki", "wiki.b.test", "/wiki", null));
+        cluster.limited("one", token("shop.test"), app("path", "shop.test", "/mine", PLAIN));
+        cluster.limited("two", token("*.b.test", "wiki.b.test"), app("rest", "*.b.test", "/", PLAIN));
+
+        assertThat(atPort80())
+                .contains("shop.test/mine redirected", "*.b.test/ redirected")
+                .noneMatch(route -> route.endsWith("plain"));
+        assertThat(problems("plain-http")).hasSize(2).allMatch(line -> line.contains("another owner"));
+    }
+
+    @Test
+    void aTenantsWildcardIsPlainBesideAHostThatItDoesNotGet() {
+        encrypted().backend("web", httpAt(8443, "shop", "shop.a.test"));
+        cluster.limited("one", token("*.a.test"), app("rest", "*.a.test", "/", PLAIN));
+
+        assertThat(atPort80()).containsExactlyInAnyOrder("*.a.test/ plain", "shop.a.test/ redirected");
+    }
+
+    @Test
+    void plainHttpWithoutARedirectPortIsReported() {
+        with(new ListenerTlsPolicy(true, Set.of(), OptionalInt.empty(), 443, true, false), SharedConfig.EMPTY)
+                .backend("web", app("old", "a.test", "/", PLAIN));
+
+        assertThat(problems("plain-http")).singleElement().asString().contains("set https-redirect-port");
+    }
+
+    private EndpointTimeouts timeoutsAt(String host) {
+        return cluster.upstreamAt(host).health().timeouts();
+    }
+
+    @Test
+    void onlyTheOperatorCanExceedTheMaximumForTimeouts() {
+        String wanted = "{'timeouts':{'connect':'9s','first-byte':'2h','tunnel-idle':'2h'}}";
+        with(ListenerTlsPolicy.OFF, SharedConfig.EMPTY).backend("web", app("own", "own.test", "/", wanted));
+        cluster.limited("one", token("a.test"), app("slow", "a.test", "/", wanted));
+
+        assertThat(timeoutsAt("own.test").firstByte()).contains(Duration.ofHours(2));
+        assertThat(timeoutsAt("a.test"))
+                .isEqualTo(new EndpointTimeouts(
+                        Optional.of(Duration.ofSeconds(9)),
+                        Optional.of(Duration.ofMinutes(10)),
+                        Optional.of(TimeoutSpec.defaults().tunnelIdle())));
+        assertThat(cluster.problems()).singleElement().asString().contains("slow@a.test", "tenant-maximum");
+
+        with(ListenerTlsPolicy.OFF, decided("slow@a.test", "{'timeouts':{'first-byte':'3h'}}"));
+        assertThat(timeoutsAt("a.test").firstByte()).contains(Duration.ofHours(3));
+        assertThat(cluster.problems()).isEmpty();
+    }
+
+    @Test
+    void anAnnouncementCannotChangeTheClientsTimeoutsNameAFileOrChooseALevel() {
+        cluster.limited(
+                "one",
+                token("a.test"),
+                app(
+                        "bad",
+                        "a.test",
+                        "/",
+                        "{'timeouts':{'client-idle':'1h'},'error-pages':{'502':'/etc/passwd'},'compress':{'level':19}}"));
+
+        assertThat(timeoutsAt("a.test")).isEqualTo(EndpointTimeouts.NONE);
+        assertThat(cluster.registry.spec().timeouts()).isEqualTo(TimeoutSpec.defaults());
+        assertThat(cluster.upstreamAt("a.test").filters()).isEmpty();
+        assertThat(String.join("\n", cluster.problems()))
+                .contains("client-idle", "must be the page itself", "compress");
+    }
+
+    @Test
+    void aTenantCompressesWithItsOwnShareAndItsPagesCoverNoOtherApplication() {
+        String settings =
+                "{'compress':true,'filters':[{'when':{'paths':'/a'},'compress':true}],'error-pages':{'502':'<p>'}}";
+        cluster.backend("web", app("shop", "shop.test", "/", null));
+        cluster.limited("one", token("a.test"), app("shop", "a.test", "/", settings));
+
+        assertThat(cluster.upstreamAt("a.test").filters())
+                .map(FilterSpec::unconditional)
+                .filteredOn(CompressSpec.class::isInstance)
+                .containsExactly(CompressSpec.ON.of("a.test"), CompressSpec.ON.of("a.test"));
+        assertThat(cluster.upstreamAt("shop.test").filters()).isEmpty();
+    }
+}

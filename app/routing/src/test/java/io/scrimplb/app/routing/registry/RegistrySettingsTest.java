@@ -1,0 +1,176 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.app.core.config.ConfigSchema;
+import static io.scrimplb.app.routing.registry.TestCluster.application;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.config.ConfigLoader;
+import io.scrimplb.app.core.config.LoadRequest;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.HealthCheckSpec;
+import io.scrimplb.proxy.spec.HealthSpec;
+import io.scrimplb.proxy.spec.QueueSpec;
+import io.scrimplb.proxy.spec.SiteSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** The way of an application's settings from the announcement to the spec. */
+final class RegistrySettingsTest {
+    private static final String PROTECTED =
+            "{\"body-bytes\":9,\"filters\":[{\"allow\":\"10.0.0.0/8\",\"headers\":{\"request\":{\"remove\":\"X-User\"}}}]}";
+    private static final AllowSpec ALLOW = new AllowSpec(List.of("10.0.0.0/8"));
+
+    private final TestCluster cluster = new TestCluster();
+
+    private static Application shop(ApplicationProtocol protocol, String settings) {
+        Application plain = application("shop", protocol, 8443, List.of("/"), "*.shop.test", "shop.test");
+        return new Application(
+                plain.name(),
+                plain.domains(),
+                plain.paths(),
+                plain.listenPort(),
+                plain.applicationPort(),
+                plain.protocol(),
+                plain.version(),
+                plain.weight(),
+                new ApplicationOptions(null, null, null, settings));
+    }
+
+    private UpstreamSpec upstream() {
+        return cluster.registry.spec().upstreams().get(0);
+    }
+
+    private HealthCheckSpec check() {
+        return upstream().health().check().orElseThrow();
+    }
+
+    @Test
+    void announcedSettingsReachTheSpec() {
+        cluster.backend(
+                "web1", shop(ApplicationProtocol.HTTP, "{\"max-in-flight\":\"7\",\"health\":{\"path\":\"/up\"}}"));
+
+        assertThat(upstream().queue().maxInFlight()).isEqualTo(7);
+        assertThat(check().path()).contains("/up");
+        assertThat(upstream().health().site()).isEqualTo(new SiteSpec(Optional.of("shop.test"), 8443, false));
+        assertThat(cluster.problems()).isEmpty();
+    }
+
+    @Test
+    void aCheckThatOnlyTheNewerBackendHasAppliesToItsEndpoint() {
+        cluster.backend("web1", shop(ApplicationProtocol.HTTP, "{}"));
+        cluster.backend("web2", shop(ApplicationProtocol.HTTP, "{\"health\":{\"path\":\"/up\"}}"));
+
+        assertThat(upstream().health().check()).isEmpty();
+        assertThat(upstream().endpoints())
+                .extracting(endpoint -> endpoint.check().flatMap(HealthCheckSpec::path))
+                .containsExactly(Optional.empty(), Optional.of("/up"));
+    }
+
+    @Test
+    void anApplicationThatRepeatsTheDefaultPolicyGetsItWithItsParameters() throws Exception {
+        LoadedConfig config = new ConfigLoader(new ConfigSchema(List.of()), Map.of("SCRIMP_LOAD_BALANCER_CONFIG_STICKY", "true"), List.of())
+                .load(new LoadRequest(Optional.empty(), Optional.of(Role.LOAD_BALANCER), Overrides.NONE));
+        cluster.registry.policy(TestCluster.policy(new ClaimPolicy(
+                TestCluster.LISTEN_PORTS,
+                List.of(),
+                TestCluster.DEFAULT_PORT,
+                config.config().loadBalancer().defaults(),
+                ListenerTlsPolicy.OFF)));
+
+        cluster.backend("web1", shop(ApplicationProtocol.HTTP, "{\"sticky\":true}"));
+
+        assertThat(upstream().policy()).isEqualTo(new BalancePolicy.Sticky(BalancePolicy.P2C));
+    }
+
+    @Test
+    void anApplicationThatDoesNotSpeakHttpIsCheckedWithoutARequest() {
+        cluster.backend("web1", shop(ApplicationProtocol.TLS, "{\"health\":{\"path\":\"/up\"}}"));
+
+        assertThat(check().path()).isEmpty();
+    }
+
+    @Test
+    void aMemberThatSetsMoreThanAllowedGetsTheDefaultAndIsTold() {
+        cluster.limited(
+                "web1",
+                new Claims(List.of("*"), List.of()),
+                shop(ApplicationProtocol.HTTP, "{\"queue-size\":\"1000000\"}"));
+
+        assertThat(upstream().queue()).isEqualTo(QueueSpec.DEFAULT);
+        assertThat(upstream().health().with(SiteSpec.UNKNOWN)).isEqualTo(HealthSpec.DEFAULT);
+        assertThat(cluster.problems())
+                .singleElement()
+                .asString()
+                .contains("sets queue-size must be a number", "default is used");
+    }
+
+    @Test
+    void theSettingsOfOneBackendHoldForAllAndTheOtherOneIsTold() {
+        cluster.backend("first", shop(ApplicationProtocol.HTTP, "{\"max-in-flight\":\"7\"}"));
+        cluster.backend("second", shop(ApplicationProtocol.HTTP, "{\"max-in-flight\":\"8\",\"slow-start\":\"30s\"}"));
+
+        assertThat(upstream().queue().maxInFlight()).isEqualTo(7);
+        assertThat(cluster.problems())
+                .singleElement()
+                .asString()
+                .contains("second-", "asks for another max-in-flight than first-", "whose settings are used");
+    }
+
+    @Test
+    void anEndpointIsLeftOutIfItsFiltersAreNotKnownHereAndTheOthersServe() {
+        cluster.backend("newer", shop(ApplicationProtocol.HTTP, "{\"filters\":[{\"newer\":{}}]}"));
+        assertThat(cluster.endpoints("shop")).isEmpty();
+
+        cluster.backend("web1", shop(ApplicationProtocol.HTTP, "{\"max-in-flight\":\"7\"}"));
+
+        assertThat(cluster.endpoints("shop")).containsExactly("web1");
+        assertThat(upstream().queue().maxInFlight()).isEqualTo(7);
+        assertThat(cluster.problems()).singleElement().asString().contains("newer-", "its endpoint is left out");
+    }
+
+    @Test
+    void aMemberWithATokenIsNeitherOpenedNorLocksOutTheClientsOfOthers() {
+        cluster.decide("applications", "shop", "{'owner':'shop.test'}");
+        cluster.backend("first", shop(ApplicationProtocol.HTTP, "{}"));
+        cluster.limited(
+                "guest",
+                new Claims(List.of("*.shop.test", "shop.test"), List.of()),
+                shop(ApplicationProtocol.HTTP, PROTECTED));
+
+        assertThat(upstream().filters()).isEmpty();
+        assertThat(cluster.endpoints("shop")).containsExactly("first");
+        assertThat(cluster.problems()).anyMatch(problem -> problem.contains("its filters differ"));
+    }
+
+    /** Requests wait for the next endpoint after they have passed the filters. */
+    @Test
+    void anApplicationWithoutEndpointsKeepsItsFilters() {
+        cluster.backend("web1", shop(ApplicationProtocol.HTTP, PROTECTED))
+                .registry
+                .spec();
+        cluster.backend("web1");
+
+        assertThat(upstream().endpoints()).isEmpty();
+        assertThat(upstream().filters()).contains(ALLOW);
+    }
+
+    @Test
+    void anAnnouncedPatternClosesItsPrefix() {
+        cluster.backend("old", application("admin", ApplicationProtocol.HTTP, 8443, List.of("/admin/*"), "shop.test"));
+
+        assertThat(cluster.routes()).containsExactly("8443 shop.test /admin admin");
+        assertThat(cluster.endpoints("admin")).isEmpty();
+        assertThat(cluster.problems()).singleElement().asString().contains("write \"/admin\"");
+    }
+}

@@ -1,0 +1,408 @@
+package io.scrimplb.app.routing.registry;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.certificates.CertificateRegistry;
+import io.scrimplb.app.core.certificates.TlsMaterial;
+import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.core.config.SharedConfigReader;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.PortRange;
+import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.LimitSpec;
+import io.scrimplb.proxy.spec.RouteSpec;
+import io.scrimplb.proxy.spec.TimeoutSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.testing.TestClock;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A registry with a simulated cluster. Members are called by name; their addresses are 10.0.0.n. */
+public final class TestCluster {
+    /** For applications; more than any test needs. */
+    public static final long HEAP = 2L << 30;
+
+    public static final int DEFAULT_PORT = 8080;
+    /** The default of allowed-listen-ports. */
+    static final List<PortRange> LISTEN_PORTS = List.of(PortRange.of(80), PortRange.of(443), new PortRange(8000, 8999));
+    /** Only a self-signed certificate. */
+    public static final TlsMaterial NO_CERTIFICATES = new CertificateRegistry(Clock.systemUTC()).material();
+    /** Address of the load balancer's host, beside loopback. */
+    public static final String OWN_HOST = "10.9.9.9";
+
+    /** Addresses of the load balancer's network interfaces. */
+    Set<InetAddress> hostAddresses = Set.of(address(OWN_HOST));
+
+    public final TestClock clock = new TestClock();
+    public final Registry registry;
+    final ApplicationQuota quota;
+    private final Map<String, Member> everSeen = new HashMap<>();
+    private final Map<String, Member> present = new LinkedHashMap<>();
+    private final Map<String, Long> revisions = new HashMap<>();
+    /** Source addresses of members that claim another one. */
+    private final Map<String, InetAddress> seenAt = new HashMap<>();
+
+    private final Member self;
+
+    public TestCluster() {
+        this(List.of());
+    }
+
+    public TestCluster(List<String> allowedDomains) {
+        this(allowedDomains, new ApplicationQuota(HEAP, 2));
+    }
+
+    TestCluster(List<String> allowedDomains, ApplicationQuota quota) {
+        this.quota = quota;
+        registry = new Registry(policy(allowedDomains), clock, NO_CERTIFICATES, () -> hostAddresses, quota);
+        self = member("lb", Role.LOAD_BALANCER);
+        present.put("lb", self);
+        see();
+        pass(Registry.LIMITED_WAIT);
+    }
+
+    public static RegistryPolicy policy(List<String> allowedDomains) {
+        return policy(new ClaimPolicy(
+                LISTEN_PORTS, allowedDomains, DEFAULT_PORT, ApplicationDefaults.BUILT_IN, ListenerTlsPolicy.OFF));
+    }
+
+    /** A policy with defaults for everything else. */
+    static RegistryPolicy policy(ClaimPolicy claims) {
+        return new RegistryPolicy(
+                claims,
+                RegistryPolicy.Retention.defaults(),
+                new RegistryPolicy.Forwarding(
+                        InetAddress.getLoopbackAddress(), LimitSpec.defaults(), TimeoutSpec.defaults(), List.of()),
+                Set.of());
+    }
+
+    /** The default policy, with an endpoint that nobody may announce. */
+    public static RegistryPolicy forbidding(InetSocketAddress endpoint) {
+        RegistryPolicy plain = policy(List.of());
+        return new RegistryPolicy(plain.claims(), plain.retention(), plain.forwarding(), Set.of(endpoint));
+    }
+
+    static InetAddress address(String literal) {
+        try {
+            return InetAddress.getByName(literal);
+        } catch (UnknownHostException e) {
+            throw new IllegalArgumentException(e);
+        }
+    }
+
+    /** A backend that claims one address and connects from another. */
+    TestCluster backendAt(String name, String host, String seen, Application... applications) {
+        seenAt.put(name, address(seen));
+        return backendAt(name, host, applications);
+    }
+
+    /** A backend with a given address in the cluster. */
+    public TestCluster backendAt(String name, String host, Application... applications) {
+        Member member = new Member(name + "-0000", name, Role.BACKEND, new InetSocketAddress(host, 9999));
+        everSeen.put(name, member);
+        return backend(name, applications);
+    }
+
+    private Member member(String name, Role role) {
+        return everSeen.computeIfAbsent(name, n -> {
+            int number = everSeen.size() + 1;
+            return new Member(
+                    String.format("%08x-0000", number),
+                    n,
+                    role,
+                    new InetSocketAddress("10.0." + number / 250 + "." + (1 + number % 250), 9999));
+        });
+    }
+
+    public Member member(String name) {
+        return everSeen.get(name);
+    }
+
+    public ClusterView currentView(String... suspected) {
+        List<String> ids = new ArrayList<>();
+        for (String name : suspected) {
+            ids.add(everSeen.get(name).id());
+        }
+        return new ClusterView(self, List.copyOf(present.values()), Set.copyOf(ids));
+    }
+
+    /**
+     * Sends the registry a view of the present members.
+     *
+     * @param suspected names of suspected members
+     */
+    public Registry.ViewOutcome see(String... suspected) {
+        return registry.view(currentView(suspected));
+    }
+
+    public Registry.ViewOutcome joinBackends(String... names) {
+        for (String name : names) {
+            present.put(name, member(name, Role.BACKEND));
+        }
+        return see();
+    }
+
+    public Registry.ViewOutcome joinLoadBalancer(String name) {
+        present.put(name, member(name, Role.LOAD_BALANCER));
+        return see();
+    }
+
+    public Registry.ViewOutcome leave(String... names) {
+        for (String name : names) {
+            present.remove(name);
+        }
+        return see();
+    }
+
+    public Registry.ViewOutcome leaveAll() {
+        present.keySet().retainAll(Set.of("lb"));
+        return see();
+    }
+
+    public boolean announce(String name, Application... applications) {
+        return announceAt(name, null, applications);
+    }
+
+    public boolean announceAt(String name, @Nullable String advertised, Application... applications) {
+        return announceAt(name, Claims.UNLIMITED, advertised, applications);
+    }
+
+    boolean announceAt(String name, Claims claims, @Nullable String advertised, Application... applications) {
+        long revision = revisions.merge(name, 1L, Long::sum);
+        return announce(name, claims, new Announcement(revision, advertised, List.of(applications)));
+    }
+
+    /** A registry without members. */
+    public static Registry registry(Clock clock) {
+        return new Registry(policy(List.of()), clock, NO_CERTIFICATES, Set::of, new ApplicationQuota(HEAP, 2));
+    }
+
+    /** The registry of a load balancer that has just started. */
+    Registry restarted() {
+        return new Registry(
+                policy(List.of()), clock, NO_CERTIFICATES, () -> hostAddresses, new ApplicationQuota(HEAP, 2));
+    }
+
+    void announceTo(Registry other, String name, Claims claims, Application... applications) {
+        Member member = everSeen.get(name);
+        other.announced(
+                member,
+                new Announcement(1, null, List.of(applications)),
+                new MemberFacts(claims, Optional.ofNullable(member.address().getAddress())));
+    }
+
+    /** A backend's whole host fails, so nothing there accepts connections. */
+    void die(String name) {
+        leave(name);
+        registry.endpointsToCheck();
+        registry.checked(endpoint(name), false);
+    }
+
+    /** A backend announces that it is about to leave. */
+    void goodbye(String name, Application... applications) {
+        long revision = revisions.merge(name, 1L, Long::sum);
+        announce(name, Claims.UNLIMITED, new Announcement(revision, null, List.of(applications), true));
+    }
+
+    /** A backend after a restart: another id at the same address. */
+    void nextRun(String name, Application... applications) {
+        nextRunJoins(name);
+        announce(name, applications);
+    }
+
+    /** As {@link #nextRun}, without an announcement. */
+    void nextRunJoins(String name) {
+        Member before = everSeen.get(name);
+        String id = String.format("%08x-0000", 0x1000 + everSeen.size());
+        everSeen.put(name + "-before", before);
+        everSeen.put(name, new Member(id, name, Role.BACKEND, before.address()));
+        revisions.remove(name);
+        joinBackends(name);
+    }
+
+    /** The endpoint of a backend's applications. */
+    InetSocketAddress endpoint(String name) {
+        return new InetSocketAddress(everSeen.get(name).address().getAddress(), 3000);
+    }
+
+    public boolean announce(String name, Claims claims, Announcement announcement) {
+        Member member = everSeen.get(name);
+        InetAddress seen = seenAt.getOrDefault(name, member.address().getAddress());
+        return registry.announced(member, announcement, new MemberFacts(claims, Optional.ofNullable(seen)));
+    }
+
+    /** Joins a backend with a join token, and announces its applications. */
+    public TestCluster limited(String name, Claims claims, Application... applications) {
+        joinBackends(name);
+        long revision = revisions.merge(name, 1L, Long::sum);
+        announce(name, claims, new Announcement(revision, null, List.of(applications)));
+        return this;
+    }
+
+    /** Joins a backend and announces its applications. */
+    public TestCluster backend(String name, Application... applications) {
+        joinBackends(name);
+        announce(name, applications);
+        return this;
+    }
+
+    /** Replaces the shared configuration by one document. Single quotes stand for double ones. */
+    public void decide(String kind, String name, String text) {
+        decide(kind, Map.of(name, text));
+    }
+
+    /** The same for several documents, by name. */
+    public void decide(String kind, Map<String, String> texts) {
+        Map<String, String> documents = new HashMap<>(texts);
+        documents.replaceAll((name, text) -> text.replace('\'', '"'));
+        SharedConfigReader.Result read = SharedConfigReader.read(Map.of(kind, documents));
+        assertThat(read.problems()).isEmpty();
+        registry.policy(policy(read.config(), Map.of()));
+    }
+
+    /** @param scaled as in {@link ApplicationNames} */
+    static RegistryPolicy policy(SharedConfig config, Map<String, Set<String>> scaled) {
+        RegistryPolicy plain = policy(List.of());
+        ClaimPolicy claims = new ClaimPolicy(
+                LISTEN_PORTS,
+                List.of(),
+                DEFAULT_PORT,
+                ApplicationDefaults.BUILT_IN.with(config),
+                ListenerTlsPolicy.OFF,
+                new ApplicationNames(config.owners(), scaled),
+                Optional.empty());
+        return new RegistryPolicy(claims, plain.retention(), plain.forwarding(), Set.of(), config);
+    }
+
+    /** A token for some domains, with the default of all ports. */
+    public static Claims token(String... domains) {
+        return new Claims(List.of(domains), List.of(new PortRange(1, 65_535)));
+    }
+
+    /** The upstream that gets the requests for the root of a host at the default port. */
+    public UpstreamSpec upstreamAt(String host) {
+        return upstreamAt(registry, host);
+    }
+
+    static UpstreamSpec upstreamAt(Registry registry, String host) {
+        return registry.spec().routes().stream()
+                .filter(route -> route.host().equals(host)
+                        && route.listener().equals("" + DEFAULT_PORT)
+                        && route.pathPrefixes().contains("/"))
+                .flatMap(route -> registry.spec().upstreams().stream()
+                        .filter(one -> one.name().equals(route.upstream())))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("nobody serves " + host));
+    }
+
+    /** The members that get those requests. */
+    public List<String> membersAt(String host) {
+        return endpoints(upstreamAt(host).name());
+    }
+
+    public void pass(Duration time) {
+        clock.advance(time);
+        registry.expire();
+    }
+
+    public static Application http(String name, String... domains) {
+        return application(name, ApplicationProtocol.HTTP, null, List.of("/"), domains);
+    }
+
+    public static Application httpAt(int port, String name, String... domains) {
+        return application(name, ApplicationProtocol.HTTP, port, List.of("/"), domains);
+    }
+
+    /** An application on a given port of its host. */
+    public static Application reachedAt(int applicationPort, String name) {
+        return new Application(
+                name,
+                List.of(name + ".test"),
+                List.of("/"),
+                null,
+                applicationPort,
+                ApplicationProtocol.HTTP,
+                null,
+                100,
+                ApplicationOptions.NONE);
+    }
+
+    public static Application tcp(String name, @Nullable Integer port) {
+        return application(name, ApplicationProtocol.TCP, port, List.of("/"));
+    }
+
+    public static Application udp(String name, int port) {
+        return application(name, ApplicationProtocol.UDP, port, List.of("/"));
+    }
+
+    public static Application application(
+            String name, ApplicationProtocol protocol, @Nullable Integer port, List<String> paths, String... domains) {
+        return new Application(name, List.of(domains), paths, port, 3000, protocol, null, 100, ApplicationOptions.NONE);
+    }
+
+    /** All routes as {@code listener host path upstream}, with the names that the members have announced. */
+    public List<String> routes() {
+        return registry.spec().routes().stream().flatMap(TestCluster::texts).toList();
+    }
+
+    private static Stream<String> texts(RouteSpec route) {
+        return route.pathPrefixes().stream()
+                .map(path -> route.listener() + " " + route.host() + " " + path + " "
+                        + UpstreamSpec.localName(route.upstream()));
+    }
+
+    /** Sorted names of the members behind an upstream; suspected and leaving ones with a question mark. */
+    public List<String> endpoints(String upstream) {
+        return endpoints(registry, upstream);
+    }
+
+    static List<String> endpoints(Registry registry, String upstream) {
+        return registry.spec().upstreams().stream()
+                .filter(u -> u.name().equals(upstream))
+                .findFirst()
+                .map(UpstreamSpec::endpoints)
+                .orElseThrow(() -> new AssertionError("no upstream " + upstream))
+                .stream()
+                .map(TestCluster::text)
+                .toList();
+    }
+
+    private static String text(EndpointSpec endpoint) {
+        String name = endpoint.member().replaceAll("-[0-9a-f]{8}$", "");
+        return endpoint.suspected() || endpoint.leaving() ? name + "?" : name;
+    }
+
+    public List<String> listeners() {
+        return registry.spec().listeners().stream()
+                .map(listener -> listener.name() + " "
+                        + listener.getClass().getSimpleName().replace("ListenerSpec", ""))
+                .toList();
+    }
+
+    public List<String> problems() {
+        return registry.problems().stream()
+                .map(problem -> problem.object() + ": " + problem.message())
+                .toList();
+    }
+}

@@ -1,0 +1,149 @@
+package io.scrimplb.app.routing.rollout.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.feature.Features;
+import io.scrimplb.app.core.peers.HybridClock;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.peers.SimulatedNetwork;
+import io.scrimplb.app.core.process.ManualWorker;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.ClusterMark;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.app.routing.registry.TestCluster;
+import io.scrimplb.app.routing.rollout.RolloutAction;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.proxy.ProxyEngine;
+import io.scrimplb.proxy.ProxyOptions;
+import io.scrimplb.proxy.spec.ProxySpec;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Load balancers with real control loops, which serve the versions 1.0.0 and 1.0.1 of one application. */
+final class RolloutServiceTest {
+    @TempDir
+    Path directory;
+
+    private final SimulatedNetwork network = new SimulatedNetwork();
+    private final List<Balancer> started = new ArrayList<>();
+
+    private final class Balancer {
+        final SavedStates files;
+        final RolloutService rollouts;
+        final Features features;
+        volatile ProxySpec spec = ProxySpec.empty();
+
+        Balancer(String id, Function<String, Worker> disk) throws StartException {
+            TestCluster cluster =
+                    new TestCluster().backend("a", catalog("1.0.0")).backend("b", catalog("1.0.1"));
+            ControlLoop control = new ControlLoop(
+                    cluster.registry,
+                    next -> {
+                        spec = next;
+                        return List.of();
+                    },
+                    ControlLoop.Timing.defaults(),
+                    cluster.clock);
+            ProxyEngine proxy = ProxyEngine.create(ProxyOptions.defaults().withEventLoops(1));
+            Peers peers = new Peers();
+            files = new SavedStates(new StateDirectory(directory.resolve(id)), disk);
+            Roster roster =
+                    new Roster(peers, files, new ManualWorker(), new HybridClock(Clock.systemUTC(), System::nanoTime));
+            rollouts = new RolloutService(
+                    control,
+                    cluster.registry.rollouts(),
+                    new VersionMeter(proxy, List::of),
+                    peers,
+                    roster,
+                    new SavedRollouts(files, new ClusterMark("one", "0000", "0000")),
+                    Worker.named("rollouts"),
+                    System::nanoTime);
+            List<Feature> order = List.of(Features.OTHERS);
+            features = new Features(
+                    List.of(
+                            rollouts,
+                            Feature.of(files),
+                            Feature.onOpen(context -> roster.open()),
+                            Feature.onClose(roster::close),
+                            Feature.onClose(control::close),
+                            Feature.onClose(proxy::close)),
+                    order,
+                    order,
+                    order);
+            started.add(this);
+            features.start(new FeatureContext());
+            control.start(TestCluster.policy(List.of()), List.of(), List.of(), List.of(), TestCluster.NO_CERTIFICATES);
+            network.join(id, peers);
+        }
+
+        boolean newVersionWaits() {
+            return spec.upstreams().get(0).split().waits("1.0.1");
+        }
+
+        CompletableFuture<RolloutService.Decided> decide(RolloutAction action) {
+            return rollouts.decide("catalog", action, "1.0.1", "alice", false);
+        }
+    }
+
+    private static Application catalog(String version) {
+        return new Application(
+                "catalog",
+                List.of(),
+                List.of("/"),
+                null,
+                3000,
+                ApplicationProtocol.HTTP,
+                version,
+                100,
+                ApplicationOptions.NONE);
+    }
+
+    @AfterEach
+    void stop() {
+        started.forEach(balancer -> balancer.features.close());
+    }
+
+    @Test
+    void aRollBackReachesTheOthersWhileTheDiskHangs() throws Exception {
+        Balancer hanging = new Balancer("hanging", name -> new ManualWorker());
+        Balancer other = new Balancer("other", Worker::named);
+        assertThat(other.newVersionWaits()).isFalse();
+
+        var unused = hanging.decide(RolloutAction.PROMOTE);
+        var decided = hanging.decide(RolloutAction.ROLL_BACK);
+
+        await().until(other::newVersionWaits);
+        assertThat(decided.get().replication().orElseThrow().message())
+                .isEqualTo("provisional: saved on 1 of 2: hanging cannot save it: the disk does not respond");
+    }
+
+    @Test
+    void aRollBackSurvivesAFailedReplacement() throws Exception {
+        Balancer before = new Balancer("lb", Worker::named);
+        before.decide(RolloutAction.ROLL_BACK).get();
+        before.features.release();
+        network.leave("lb");
+        Files.writeString(directory.resolve("lb/cluster/rollouts.jsonl"), "the cluster of the failed process\n");
+
+        before.files.restore();
+
+        assertThat(new Balancer("lb", Worker::named).newVersionWaits()).isTrue();
+    }
+}

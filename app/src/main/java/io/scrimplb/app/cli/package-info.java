@@ -1,8 +1,0 @@
-/**
- * The command line. Each command has a class, which describes its flags and runs it; {@code ScrimpProgram} lists them.
- * {@link RoleRunner} starts the load balancer, the backend and the demo.
- */
-@NullMarked
-package io.scrimplb.app.cli;
-
-import org.jspecify.annotations.NullMarked;

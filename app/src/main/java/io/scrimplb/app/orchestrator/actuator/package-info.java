@@ -1,5 +1,0 @@
-/** Makes and removes machines. {@link io.scrimplb.app.orchestrator.actuator.Actuator} is the contract; there is one class for each provider. */
-@NullMarked
-package io.scrimplb.app.orchestrator.actuator;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Files that are kept over restarts: never half written, readable by their owner only, and written by one process at a
- * time.
- */
-@NullMarked
-package io.scrimplb.app.process.state;
-
-import org.jspecify.annotations.NullMarked;

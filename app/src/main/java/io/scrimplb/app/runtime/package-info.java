@@ -1,7 +1,0 @@
-/**
- * Runs a role as a process: signals, and the replacement of a running load balancer.
- */
-@NullMarked
-package io.scrimplb.app.runtime;
-
-import org.jspecify.annotations.NullMarked;
