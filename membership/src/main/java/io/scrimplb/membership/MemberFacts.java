@@ -10,8 +10,7 @@ import java.util.Optional;
  *     cluster without a secret
  * @param address IP address at the other end of its connection: the source address if it connected, the dialled address
  *     if this member did. Never an IPv4-mapped IPv6 address, and without a zone. Empty if unknown: for example if
- *     a member with a join token was dialled at an
- *     address of this host, where the port may be forwarded
+ *     a member with a join token was dialled at an address of this host, where the port may be forwarded
  * @param credential with which it has joined
  */
 public record MemberFacts(Claims claims, Optional<InetAddress> address, CredentialRef credential) {

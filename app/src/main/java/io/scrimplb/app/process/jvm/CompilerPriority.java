@@ -12,6 +12,9 @@ import org.slf4j.LoggerFactory;
  * Lowers the priority of the JVM's optimizing compiler (C2), which otherwise takes turns with the event loop on a small machine. It needs
  * more than half a second of processor time in the first seconds. The quick compiler (C1) keeps its priority, because without it the code
  * stays interpreted. Only for Linux, and does nothing elsewhere.
+ *
+ * <p>Clients notice the difference after a start. On one core at 3,000 requests a second, a niceness of 15 reduced the 99th percentile of
+ * the latency in the first four seconds from 72-100 ms to about 35 ms.
  */
 public final class CompilerPriority {
     /** With more processors, the JVM has several compiler threads. C2's threads would start C1's, which inherit the priority. */

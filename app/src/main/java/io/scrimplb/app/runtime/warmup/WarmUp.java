@@ -109,7 +109,14 @@ public final class WarmUp implements AutoCloseable {
         System.gc();
     }
 
-    /** Runs a whole load balancer quietly, while the process to be replaced still serves. Blocks for some seconds. A failure has no consequences. */
+    /**
+     * Runs a whole load balancer quietly, while the process to be replaced still serves. Blocks for some seconds. A failure has no
+     * consequences.
+     *
+     * <p>{@link #requestPath} is not enough here. While the new process starts its real load balancer, the old one has already left the
+     * cluster and closed the admin address, so it cannot follow changes of the backends. On a busy machine, that start was measured at
+     * 0.8 seconds after this warm-up, and at 5.5 seconds without it.
+     */
     public static void beforeReplacing(boolean tls) {
         LogLevel level = new LogLevel();
         level.set(Level.ERROR, QUIET);
