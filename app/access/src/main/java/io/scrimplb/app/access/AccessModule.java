@@ -1,23 +1,22 @@
 package io.scrimplb.app.access;
 
+import io.scrimplb.app.access.abuse.Bans;
+import io.scrimplb.app.access.abuse.SharedRateLimits;
+import io.scrimplb.app.access.api.BanResources;
+import io.scrimplb.app.access.auth.AuthContext;
+import io.scrimplb.app.access.cli.BanCommands;
+import io.scrimplb.app.access.cli.ConsoleCommand;
+import io.scrimplb.app.access.cli.HashPasswordCommand;
+import io.scrimplb.app.access.config.AutoBanSchema;
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.config.ConfigSection;
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.routing.balancer.BalancerCore;
 import io.scrimplb.app.routing.balancer.BalancerExtension;
 import io.scrimplb.app.routing.balancer.FeatureModule;
-
-import io.scrimplb.app.access.api.BanResources;
-import io.scrimplb.app.access.cli.BanCommands;
-import io.scrimplb.app.core.cli.CommandContext;
-import io.scrimplb.app.access.cli.ConsoleCommand;
-import io.scrimplb.app.access.cli.HashPasswordCommand;
-import io.scrimplb.app.access.abuse.AutoBanSchema;
-import io.scrimplb.app.core.config.ConfigSection;
-import io.scrimplb.app.core.config.LoadBalancerConfig;
-import io.scrimplb.app.access.abuse.Bans;
-import io.scrimplb.app.access.abuse.SharedRateLimits;
-import io.scrimplb.app.access.auth.AuthContext;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.cluster.ClusterIdentity;
-import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.spec.ProxySpec;
 import java.util.List;
@@ -54,13 +53,30 @@ public final class AccessModule implements FeatureModule {
         ClusterIdentity identity = balancer.identity();
         Supplier<LoadBalancerConfig> settings = balancer::settings;
         Runnable applyAgain = balancer.control()::applyAgain;
-        var bans = new Bans(proxy::ban, settings, balancer.peers(), balancer.roster(), balancer.files(), Worker.named("bans"), System::nanoTime);
+        var bans = new Bans(
+                proxy::ban,
+                settings,
+                balancer.peers(),
+                balancer.roster(),
+                balancer.files(),
+                Worker.named("bans"),
+                System::nanoTime);
         var rates = new SharedRateLimits(
-                proxy.rates(), identity.original().secret(), balancer.peers(), Worker.named("rate-limits"), System::nanoTime);
-        var auth = new AuthFeature(
-                () -> new AuthContext(Worker::named, identity::accepted, balancer.metrics(), bans::failedLogin, applyAgain));
-        var console = new ConsoleFeature(settings, balancer.access(), auth, balancer.admin(), balancer::adminSources, applyAgain);
-        balancer.add(bans, rates, Feature.onOpen(to -> to.addResources(to.afterCatchUp(BanResources.of(bans)))), auth, console);
+                proxy.rates(),
+                identity.original().secret(),
+                balancer.peers(),
+                Worker.named("rate-limits"),
+                System::nanoTime);
+        var auth = new AuthFeature(() ->
+                new AuthContext(Worker::named, identity::accepted, balancer.metrics(), bans::failedLogin, applyAgain));
+        var console = new ConsoleFeature(
+                settings, balancer.access(), auth, balancer.admin(), balancer::adminSources, applyAgain);
+        balancer.add(
+                bans,
+                rates,
+                Feature.onOpen(to -> to.addResources(to.afterCatchUp(BanResources.of(bans)))),
+                auth,
+                console);
         balancer.extend(new BalancerExtension() {
             @Override
             public ProxySpec bind(ProxySpec spec) {

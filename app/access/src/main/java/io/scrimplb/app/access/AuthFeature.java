@@ -1,11 +1,11 @@
 package io.scrimplb.app.access;
 
-import io.scrimplb.app.model.application.AuthGuardSpec;
 import io.scrimplb.app.access.auth.AuthContext;
 import io.scrimplb.app.access.auth.AuthFilters;
 import io.scrimplb.app.access.auth.Passwords;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.model.application.AuthGuardSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.util.List;

@@ -2,12 +2,12 @@ package io.scrimplb.app.access;
 
 import io.scrimplb.app.access.api.ConsoleDomain;
 import io.scrimplb.app.access.api.SessionResources;
+import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.core.config.ConsoleConfig;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.feature.AdminAddress;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.store.credentials.AccessControl;
 import io.scrimplb.proxy.spec.ProxySpec;

@@ -1,14 +1,13 @@
 package io.scrimplb.app.acme;
 
-import io.scrimplb.app.routing.balancer.BalancerCore;
-import io.scrimplb.app.routing.balancer.FeatureModule;
-
 import io.scrimplb.app.acme.order.AcmeService;
 import io.scrimplb.app.acme.order.AcmeSettings;
-import io.scrimplb.app.core.dnsprovider.OwnNameServers;
 import io.scrimplb.app.core.dnsprovider.TxtStore;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.Features;
+import io.scrimplb.app.routing.balancer.BalancerCore;
+import io.scrimplb.app.routing.balancer.FeatureModule;
+import io.scrimplb.app.routing.balancer.OwnNameServers;
 import java.util.List;
 
 /** Automatic certificates. */
@@ -18,7 +17,11 @@ public final class AcmeModule implements FeatureModule {
         var acme = new AutomaticCertificates(
                 balancer.config()::tls,
                 tls -> new AcmeService(
-                        AcmeSettings.of(tls, () -> challenges(balancer)), balancer.certificates(), balancer.metrics(), balancer.peers(), balancer.clock()),
+                        AcmeSettings.of(tls, () -> challenges(balancer)),
+                        balancer.certificates(),
+                        balancer.metrics(),
+                        balancer.peers(),
+                        balancer.clock()),
                 balancer.isReplacing());
         balancer.extend(acme);
         balancer.opening().after(balancer.routing(), acme);
@@ -29,7 +32,8 @@ public final class AcmeModule implements FeatureModule {
 
     private static TxtStore challenges(BalancerCore balancer) {
         return balancer.find(OwnNameServers.class)
-                .orElseThrow(() -> new IllegalStateException("this build has no name server; choose a provider in acme.dns"))
+                .orElseThrow(
+                        () -> new IllegalStateException("this build has no name server; choose a provider in acme.dns"))
                 .challenges();
     }
 }

@@ -1,15 +1,14 @@
 package io.scrimplb.app.agent;
 
-import io.scrimplb.app.routing.balancer.BalancerCore;
-import io.scrimplb.app.routing.balancer.FeatureModule;
-
 import io.scrimplb.app.agent.announce.HostedApplications;
 import io.scrimplb.app.agent.cli.ApplicationCommands;
-import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.agent.cli.DeployCommand;
 import io.scrimplb.app.agent.cli.DrainCommand;
 import io.scrimplb.app.agent.cli.VersionCommands;
+import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.routing.balancer.BalancerCore;
+import io.scrimplb.app.routing.balancer.FeatureModule;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 

@@ -1,17 +1,15 @@
 package io.scrimplb.app.agent;
 
-import io.scrimplb.app.routing.balancer.BalancerCore;
-import io.scrimplb.app.routing.balancer.BalancerExtension;
-import io.scrimplb.app.routing.balancer.ClusterMembership;
-
-import java.time.Duration;
 import io.scrimplb.app.agent.announce.Announcer;
 import io.scrimplb.app.agent.announce.HostedApplications;
 import io.scrimplb.app.agent.api.ApplicationResources;
+import io.scrimplb.app.core.cluster.RefusalReports;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.cluster.RefusalReports;
+import io.scrimplb.app.routing.balancer.BalancerCore;
+import io.scrimplb.app.routing.balancer.BalancerExtension;
+import io.scrimplb.app.routing.balancer.ClusterMembership;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
@@ -25,8 +23,7 @@ import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.seed.address.HostAddresses;
 import java.net.InetSocketAddress;
-import java.nio.file.Path;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -88,7 +85,8 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
 
     @Override
     public boolean usesDefaultPort() {
-        return hosted.announcer().announcement().applications().stream().anyMatch(application -> application.listenPort() == null);
+        return hosted.announcer().announcement().applications().stream()
+                .anyMatch(application -> application.listenPort() == null);
     }
 
     /** Until now, the other load balancers could send new requests to the applications of this machine. */

@@ -3,8 +3,8 @@ package io.scrimplb.app.files;
 import io.scrimplb.app.files.server.FileCache;
 import io.scrimplb.app.files.server.FileServer;
 import io.scrimplb.app.files.server.TemporaryFiles;
-import io.scrimplb.app.routing.local.server.DirectoryServers;
 import io.scrimplb.app.routing.balancer.FeatureModule;
+import io.scrimplb.app.routing.local.server.DirectoryServers;
 import java.nio.file.Path;
 import java.util.Optional;
 

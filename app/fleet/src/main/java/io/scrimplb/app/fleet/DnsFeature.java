@@ -1,16 +1,16 @@
 package io.scrimplb.app.fleet;
 
-import io.scrimplb.app.fleet.config.DnsConfig;
-import io.scrimplb.app.core.dnsprovider.OwnNameServers;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
-import io.scrimplb.app.fleet.config.VirtualIpConfig;
-import io.scrimplb.app.fleet.dns.DnsService;
 import io.scrimplb.app.core.dnsprovider.TxtStore;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.fleet.config.DnsConfig;
+import io.scrimplb.app.fleet.config.VirtualIpConfig;
+import io.scrimplb.app.fleet.dns.DnsService;
+import io.scrimplb.app.routing.balancer.OwnNameServers;
 import io.scrimplb.membership.Membership;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -52,7 +52,7 @@ public final class DnsFeature implements Feature, OwnNameServers {
             BooleanSupplier ready,
             Metrics metrics) {
         this.config = config;
- this.dns = DnsConfig.of(config);
+        this.dns = DnsConfig.of(config);
         this.cluster = cluster;
         this.peers = peers;
         this.ready = ready;

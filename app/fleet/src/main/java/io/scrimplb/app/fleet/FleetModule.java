@@ -1,15 +1,12 @@
 package io.scrimplb.app.fleet;
 
-import io.scrimplb.app.routing.balancer.BalancerCore;
-import io.scrimplb.app.routing.balancer.BalancerExtension;
-import io.scrimplb.app.routing.balancer.FeatureModule;
-
 import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.config.ConfigSection;
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.fleet.cli.OrchestratorCommand;
 import io.scrimplb.app.fleet.cli.StoreCommand;
-import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.fleet.config.DnsSchema;
-import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.fleet.config.OrchestratorSchema;
 import io.scrimplb.app.fleet.config.ParentsConfig;
 import io.scrimplb.app.fleet.config.ParentsSchema;
@@ -17,12 +14,14 @@ import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.config.StoreSchema;
 import io.scrimplb.app.fleet.config.VirtualIpConfig;
 import io.scrimplb.app.fleet.config.VirtualIpSchema;
-import io.scrimplb.app.fleet.vip.VirtualIp;
-import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.fleet.orchestrator.OrchestratorFeature;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
-import io.scrimplb.app.fleet.tree.Parents;
 import io.scrimplb.app.fleet.postgresql.PostgresStore;
+import io.scrimplb.app.fleet.tree.Parents;
+import io.scrimplb.app.fleet.vip.VirtualIp;
+import io.scrimplb.app.routing.balancer.BalancerCore;
+import io.scrimplb.app.routing.balancer.BalancerExtension;
+import io.scrimplb.app.routing.balancer.FeatureModule;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
@@ -31,7 +30,12 @@ import picocli.CommandLine.Model.CommandSpec;
 public final class FleetModule implements FeatureModule {
     @Override
     public List<ConfigSection> sections() {
-        return List.of(new DnsSchema(), new VirtualIpSchema(), new OrchestratorSchema(), new StoreSchema(), new ParentsSchema());
+        return List.of(
+                new DnsSchema(),
+                new VirtualIpSchema(),
+                new OrchestratorSchema(),
+                new StoreSchema(),
+                new ParentsSchema());
     }
 
     @Override
@@ -53,7 +57,8 @@ public final class FleetModule implements FeatureModule {
         LoadBalancerConfig settings = balancer.settings();
         StoreConfig store = settings.section(StoreConfig.class).orElseThrow();
         if (store.type() == StoreConfig.Type.POSTGRESQL) {
-            balancer.setStore(new PostgresStore(store, balancer.state(), balancer.config(), balancer.peers(), balancer.roster()));
+            balancer.setStore(
+                    new PostgresStore(store, balancer.state(), balancer.config(), balancer.peers(), balancer.roster()));
         }
         Feature tree = settings.section(ParentsConfig.class).isPresent() ? addParents(balancer) : Feature.NONE;
         DnsFeature dns = addDns(balancer);
@@ -92,7 +97,12 @@ public final class FleetModule implements FeatureModule {
     }
 
     private static DnsFeature addDns(BalancerCore balancer) {
-        var dns = new DnsFeature(balancer.settings(), balancer.cluster()::joined, balancer.peers(), balancer::isReady, balancer.metrics());
+        var dns = new DnsFeature(
+                balancer.settings(),
+                balancer.cluster()::joined,
+                balancer.peers(),
+                balancer::isReady,
+                balancer.metrics());
         balancer.add(dns);
         balancer.extend(new BalancerExtension() {
             @Override
@@ -113,7 +123,14 @@ public final class FleetModule implements FeatureModule {
         Optional<VirtualIpConfig> config = balancer.settings().section(VirtualIpConfig.class);
         return config.isEmpty()
                 ? Feature.NONE
-                : new VirtualIp(config.get(), balancer.peers(), balancer.roster(), dns::canServe, dns::addressesChanged, balancer.proxy().traffic(), balancer.state().path());
+                : new VirtualIp(
+                        config.get(),
+                        balancer.peers(),
+                        balancer.roster(),
+                        dns::canServe,
+                        dns::addressesChanged,
+                        balancer.proxy().traffic(),
+                        balancer.state().path());
     }
 
     private static Feature orchestrator(BalancerCore balancer, DnsFeature dns) {
@@ -128,6 +145,10 @@ public final class FleetModule implements FeatureModule {
                 balancer::report,
                 balancer.access()::issue);
         return new OrchestratorFeature(
-                balancer.config().loaded().config(), context, balancer.proxy().traffic(), balancer::isReady, balancer.metrics());
+                balancer.config().loaded().config(),
+                context,
+                balancer.proxy().traffic(),
+                balancer::isReady,
+                balancer.metrics());
     }
 }

@@ -3,13 +3,12 @@ package io.scrimplb.app.main;
 import io.scrimplb.app.access.AccessModule;
 import io.scrimplb.app.acme.AcmeModule;
 import io.scrimplb.app.agent.AgentModule;
-import io.scrimplb.app.fleet.FleetModule;
-import io.scrimplb.app.monitoring.MonitoringModule;
-import io.scrimplb.app.routing.balancer.FeatureModule;
-
 import io.scrimplb.app.core.config.ConfigSchema;
 import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.files.FilesModule;
+import io.scrimplb.app.fleet.FleetModule;
+import io.scrimplb.app.monitoring.MonitoringModule;
+import io.scrimplb.app.routing.balancer.FeatureModule;
 import io.scrimplb.app.routing.local.server.DirectoryServers;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.scrimplb.app.it;
 
-import io.scrimplb.app.fleet.DnsFeature;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.app.routing.balancer.ListenDefaults;
+import io.scrimplb.app.fleet.DnsFeature;
 import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;
 import java.net.DatagramPacket;

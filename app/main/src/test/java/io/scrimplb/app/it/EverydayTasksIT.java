@@ -2,8 +2,8 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.agent.containers.ScriptedEngine;
 import io.scrimplb.app.acme.order.Pebble;
+import io.scrimplb.app.agent.containers.ScriptedEngine;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.testing.Part;
 import java.io.IOException;

@@ -3,9 +3,9 @@ package io.scrimplb.app.it;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.monitoring.console.Browser;
 import io.scrimplb.app.acme.order.Pebble;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.monitoring.console.Browser;
 import io.scrimplb.testing.Part;
 import java.nio.file.Files;
 import java.nio.file.Path;

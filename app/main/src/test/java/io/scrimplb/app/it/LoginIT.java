@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.monitoring.console.Browser;
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.monitoring.console.Browser;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
@@ -52,7 +52,9 @@ class LoginIT {
 
     private static Path tool(String path) {
         Path file = TOOLS.resolve(path);
-        return Files.exists(file) ? file : Prerequisite.missing(file + " is missing: run app/main/src/test/oidc/install");
+        return Files.exists(file)
+                ? file
+                : Prerequisite.missing(file + " is missing: run app/main/src/test/oidc/install");
     }
 
     private Scrimp provider(String redirectPath) throws IOException {

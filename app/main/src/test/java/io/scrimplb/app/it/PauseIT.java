@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.admin.Operator;
 import io.scrimplb.app.core.peers.PauseDetector;
-import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
-import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
+import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;
 import java.io.IOException;

@@ -1,6 +1,5 @@
 package io.scrimplb.app.it;
 
-import io.scrimplb.app.main.ScrimpModules;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -9,6 +8,7 @@ import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.membership.Role;
 import java.io.IOException;

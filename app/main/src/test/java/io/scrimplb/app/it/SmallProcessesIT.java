@@ -74,8 +74,9 @@ class SmallProcessesIT {
         assertThat(ofBalancer)
                 .hasSizeBetween(1_000, MOST_OF_A_LOAD_BALANCER)
                 // Features that are not configured.
-                .noneMatch(name -> name.matches(
-                        ".*app.(acme.order|core.dnsprovider.(?!OwnNameServers)|fleet.(dns|vip|tree|postgresql|database|orchestrator.(scaling|actuator))[.]).*"))
+                .noneMatch(
+                        name -> name.matches(
+                                ".*app.(acme.order|core.dnsprovider|fleet.(dns|vip|tree|postgresql|database|orchestrator.(scaling|actuator)))[.].*"))
                 .noneMatch(name -> name.startsWith("io.scrimplb.proxy.compress.") || name.contains(".zstd."))
                 .noneMatch(name -> name.matches(".*[.](quic|http3|h3)[.].*"))
                 .noneMatch(name -> name.contains(".auth.oidc.") || name.startsWith("org.jose4j."))

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.Operator;
+import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
 import io.scrimplb.app.routing.registry.TestCluster;
-import io.scrimplb.app.routing.balancer.ListenDefaults;
-import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;

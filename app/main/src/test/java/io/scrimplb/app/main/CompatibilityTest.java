@@ -1,9 +1,8 @@
 package io.scrimplb.app.main;
 
-import io.scrimplb.app.core.process.Promised;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.process.Promised;
 import io.scrimplb.app.core.process.state.Backup;
 import io.scrimplb.membership.trust.Invitation;
 import io.scrimplb.seed.Seed;
@@ -57,8 +56,8 @@ class CompatibilityTest {
     @Test
     void releasedMigrationsNeverChange() throws Exception {
         List<String> facts = new ArrayList<>();
-        try (var scripts =
-                Files.newDirectoryStream(Path.of("fleet/src/main/resources/io/scrimplb/app/fleet/database"), "[0-9]*.sql")) {
+        try (var scripts = Files.newDirectoryStream(
+                Path.of("fleet/src/main/resources/io/scrimplb/app/fleet/database"), "[0-9]*.sql")) {
             for (Path script : scripts) {
                 facts.add(script.getFileName() + " "
                         + Integer.toHexString(Files.readAllLines(script).hashCode()));

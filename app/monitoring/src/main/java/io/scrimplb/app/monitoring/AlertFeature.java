@@ -1,15 +1,15 @@
 package io.scrimplb.app.monitoring;
 
-import io.scrimplb.app.monitoring.alert.AlertConfig;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.monitoring.alert.Alerts;
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.monitoring.alert.Alerts;
+import io.scrimplb.app.monitoring.config.AlertConfig;
+import io.scrimplb.app.routing.status.AdminStatus;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;

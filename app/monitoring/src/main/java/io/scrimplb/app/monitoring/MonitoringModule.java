@@ -1,43 +1,35 @@
 package io.scrimplb.app.monitoring;
 
-import io.scrimplb.app.routing.balancer.ActiveConfig;
-import io.scrimplb.app.routing.balancer.BalancerCore;
-import io.scrimplb.app.routing.balancer.BalancerExtension;
-import io.scrimplb.app.routing.balancer.ClusterMembership;
-import io.scrimplb.app.routing.balancer.FeatureModule;
-import io.scrimplb.app.routing.balancer.LoadBalancerStatus;
-import io.scrimplb.app.routing.balancer.Routing;
-
-import io.scrimplb.app.monitoring.console.ConsoleFiles;
 import io.scrimplb.app.core.cli.CommandContext;
-import io.scrimplb.app.monitoring.cli.DoctorCommand;
-import io.scrimplb.app.monitoring.cli.LogsCommand;
-import io.scrimplb.app.monitoring.cli.StatusCommand;
-import io.scrimplb.app.monitoring.cli.TopCommand;
-import io.scrimplb.app.monitoring.accesslog.AccessLogConfig;
-import io.scrimplb.app.monitoring.accesslog.AccessLogSchema;
-import io.scrimplb.app.monitoring.alert.AlertConfig;
-import io.scrimplb.app.monitoring.alert.AlertSchema;
 import io.scrimplb.app.core.config.ConfigSection;
-import io.scrimplb.app.monitoring.accesslog.QueuedAccessLog;
-import io.scrimplb.app.routing.status.ClusterEvent;
-import io.scrimplb.app.core.store.Configuration;
-import picocli.CommandLine.Model.CommandSpec;
-import io.scrimplb.app.core.metrics.Metrics.Descriptor;
-import io.scrimplb.app.monitoring.api.DoctorResource;
-import io.scrimplb.app.monitoring.api.FleetResources;
-import io.scrimplb.app.monitoring.api.HistoryResources;
-import io.scrimplb.app.monitoring.api.MachineResource;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.metrics.AppMetrics;
 import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.metrics.Metrics.Descriptor;
 import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.store.Configuration;
+import io.scrimplb.app.monitoring.accesslog.QueuedAccessLog;
 import io.scrimplb.app.monitoring.accesslog.RequestLogs;
+import io.scrimplb.app.monitoring.api.DoctorResource;
+import io.scrimplb.app.monitoring.api.FleetResources;
+import io.scrimplb.app.monitoring.api.HistoryResources;
+import io.scrimplb.app.monitoring.api.MachineResource;
+import io.scrimplb.app.monitoring.cli.DoctorCommand;
+import io.scrimplb.app.monitoring.cli.LogsCommand;
+import io.scrimplb.app.monitoring.cli.StatusCommand;
+import io.scrimplb.app.monitoring.cli.TopCommand;
+import io.scrimplb.app.monitoring.config.AccessLogConfig;
+import io.scrimplb.app.monitoring.config.AccessLogSchema;
+import io.scrimplb.app.monitoring.config.AlertConfig;
+import io.scrimplb.app.monitoring.config.AlertSchema;
+import io.scrimplb.app.monitoring.console.ConsoleFiles;
 import io.scrimplb.app.monitoring.doctor.LoadBalancerChecks;
 import io.scrimplb.app.monitoring.doctor.PeerProbe;
 import io.scrimplb.app.monitoring.doctor.SeedCheck;
+import io.scrimplb.app.monitoring.metrics.LoadBalancerMetrics;
 import io.scrimplb.app.monitoring.report.ConfigurationChanges;
 import io.scrimplb.app.monitoring.report.EventFeed;
 import io.scrimplb.app.monitoring.report.EventLog;
@@ -48,9 +40,15 @@ import io.scrimplb.app.monitoring.report.LocalReport;
 import io.scrimplb.app.monitoring.report.Overview;
 import io.scrimplb.app.monitoring.report.SavedHistory;
 import io.scrimplb.app.monitoring.report.TrafficHistory;
-import io.scrimplb.app.monitoring.metrics.LoadBalancerMetrics;
-import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.balancer.ActiveConfig;
+import io.scrimplb.app.routing.balancer.BalancerCore;
+import io.scrimplb.app.routing.balancer.BalancerExtension;
+import io.scrimplb.app.routing.balancer.ClusterMembership;
+import io.scrimplb.app.routing.balancer.FeatureModule;
+import io.scrimplb.app.routing.balancer.LoadBalancerStatus;
+import io.scrimplb.app.routing.balancer.Routing;
+import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.spec.ProxySpec;
 import java.time.Clock;
@@ -58,6 +56,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import picocli.CommandLine.Model.CommandSpec;
 
 /** Shows what a load balancer does: metrics, the access log, history, events, alerts, the doctor and the console. */
 public final class MonitoringModule implements FeatureModule {
@@ -87,7 +86,8 @@ public final class MonitoringModule implements FeatureModule {
 
     @Override
     public void addTo(BalancerCore balancer) {
-        AccessLogConfig accessLog = balancer.settings().section(AccessLogConfig.class).orElseThrow();
+        AccessLogConfig accessLog =
+                balancer.settings().section(AccessLogConfig.class).orElseThrow();
         var requestLogs = new RequestLogs(QueuedAccessLog.of(accessLog, balancer.labels()::of));
         balancer.setAccessLog(requestLogs);
         balancer.add(requestLogs);
@@ -109,7 +109,8 @@ public final class MonitoringModule implements FeatureModule {
         addReports(balancer, requestLogs, events, changes);
     }
 
-    private static void addReports(BalancerCore balancer, RequestLogs requestLogs, EventLog events, ConfigurationChanges changes) {
+    private static void addReports(
+            BalancerCore balancer, RequestLogs requestLogs, EventLog events, ConfigurationChanges changes) {
         ProxyEngine proxy = balancer.proxy();
         LoadBalancerStatus status = balancer.status();
         Routing routing = balancer.routing();
@@ -169,13 +170,14 @@ public final class MonitoringModule implements FeatureModule {
     }
 
     private static void register(BalancerCore balancer) {
- Metrics metrics = balancer.metrics();
- ProxyEngine proxy = balancer.proxy();
+        Metrics metrics = balancer.metrics();
+        ProxyEngine proxy = balancer.proxy();
         LoadBalancerMetrics.traffic(metrics, proxy.traffic(), balancer.labels()::of);
         LoadBalancerMetrics.memory(metrics, proxy.memory());
         metrics.gauge(AppMetrics.TUNNELS, proxy.tunnels()::count);
         LoadBalancerMetrics.certificates(metrics, balancer.certificates()::status);
-        LoadBalancerMetrics.maintenance(metrics, () -> balancer.config().shared().closed(Instant.now()));
+        LoadBalancerMetrics.maintenance(
+                metrics, () -> balancer.config().shared().closed(Instant.now()));
         metrics.gauge(LEASES, () -> balancer.routing().registry().leases().size());
     }
 }

@@ -2,11 +2,11 @@ package io.scrimplb.app.routing;
 
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.config.StaticBackendConfig;
-import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.routing.registry.StaticApplication;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.Inet6Address;

@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.abuse;
 
+import io.scrimplb.app.access.config.AutoBanConfig;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.proxy.balance.SplitMix;
 import io.scrimplb.proxy.filter.TokenBuckets;

@@ -1,9 +1,10 @@
 package io.scrimplb.app.access.abuse;
 
-import io.scrimplb.app.core.metrics.Metrics.Descriptor;
+import io.scrimplb.app.access.config.AutoBanConfig;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.metrics.Metrics.Descriptor;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.peers.Roster;

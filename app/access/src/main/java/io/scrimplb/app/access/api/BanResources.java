@@ -1,13 +1,9 @@
 package io.scrimplb.app.access.api;
 
-import io.scrimplb.app.core.api.ReplicatedReply;
-import io.scrimplb.app.core.api.RevisionJson;
-
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.app.access.abuse.Ban;
 import io.scrimplb.app.access.abuse.Bans;
 import io.scrimplb.app.access.abuse.Network;
@@ -15,6 +11,9 @@ import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.api.ReplicatedReply;
+import io.scrimplb.app.core.api.RevisionJson;
+import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
 import java.time.Duration;

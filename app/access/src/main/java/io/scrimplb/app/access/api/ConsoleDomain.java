@@ -1,13 +1,13 @@
 package io.scrimplb.app.access.api;
 
-import io.scrimplb.app.model.application.AuthGuardSpec;
-import io.scrimplb.app.model.application.AuthSpec;
-import io.scrimplb.app.core.config.ConsoleConfig;
-import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.core.admin.AdminResponder;
 import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.core.admin.ApiTokens;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.model.application.AuthGuardSpec;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.proxy.spec.Condition;
 import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.FilterSpec;

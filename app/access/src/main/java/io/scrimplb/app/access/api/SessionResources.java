@@ -1,12 +1,9 @@
 package io.scrimplb.app.access.api;
 
-import io.scrimplb.app.core.api.RevisionJson;
-
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.config.ConsoleConfig;
 import io.scrimplb.app.access.auth.Bcrypt;
 import io.scrimplb.app.access.auth.Passwords;
 import io.scrimplb.app.core.admin.Access;
@@ -14,6 +11,8 @@ import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Caller;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.api.RevisionJson;
+import io.scrimplb.app.core.config.ConsoleConfig;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.store.credentials.AccessControl;
 import io.scrimplb.app.core.store.credentials.ConsoleSessions;

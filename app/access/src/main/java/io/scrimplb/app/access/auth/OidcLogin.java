@@ -1,7 +1,5 @@
 package io.scrimplb.app.access.auth;
 
-import io.scrimplb.app.model.application.AuthSpec;
-import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.access.auth.oidc.BrowserRequest;
 import io.scrimplb.app.access.auth.oidc.Discovery;
 import io.scrimplb.app.access.auth.oidc.LoginAttempt;
@@ -11,6 +9,8 @@ import io.scrimplb.app.access.auth.oidc.Session;
 import io.scrimplb.app.access.auth.oidc.SessionKeys;
 import io.scrimplb.app.access.auth.oidc.Sessions;
 import io.scrimplb.app.access.auth.oidc.User;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.SuspendedRequest;
 import io.scrimplb.proxy.http.HeaderEdit;

@@ -1,11 +1,11 @@
 package io.scrimplb.app.access.auth;
 
-import io.scrimplb.app.core.metrics.Metrics.Descriptor;
+import io.scrimplb.app.access.auth.Passwords.Verdict;
 import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.app.core.metrics.Metrics.Descriptor;
+import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.schema.ConfigNames;
-import io.scrimplb.app.access.auth.Passwords.Verdict;
-import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
@@ -38,7 +38,6 @@ public final class PasswordChecks implements AutoCloseable {
     public static final Descriptor PASSWORD_CHECKS = new Descriptor(
             "scrimp_password_checks_total",
             "Passwords that were not remembered: hashed and right or wrong, or refused because too many wait.");
-
 
     /** The worker earns a nanosecond of hashing in so many. */
     private static final int SHARE = 4;
@@ -134,8 +133,7 @@ public final class PasswordChecks implements AutoCloseable {
         this.creditedNanos = nanoTime.getAsLong();
         new SecureRandom().nextBytes(key);
         for (Verdict verdict : Verdict.values()) {
-            counts.put(
-                    verdict, context.metrics().counter(PASSWORD_CHECKS, "result", ConfigNames.of(verdict)));
+            counts.put(verdict, context.metrics().counter(PASSWORD_CHECKS, "result", ConfigNames.of(verdict)));
         }
     }
 

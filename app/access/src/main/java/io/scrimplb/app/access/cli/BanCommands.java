@@ -1,20 +1,19 @@
 package io.scrimplb.app.access.cli;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.access.abuse.Network;
+import io.scrimplb.app.access.api.BanResources;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
-
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.access.api.BanResources;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.TokenFlags;
-import io.scrimplb.app.access.abuse.Network;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.BufferedReader;

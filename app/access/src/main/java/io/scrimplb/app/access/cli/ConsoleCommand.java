@@ -1,16 +1,15 @@
 package io.scrimplb.app.access.cli;
 
-import io.scrimplb.app.core.cli.CommandContext;
-import io.scrimplb.app.core.cli.CommandSpecs;
-import io.scrimplb.app.core.cli.ConfigFlags;
-import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.cli.ProcessApi;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.access.api.SessionResources;
 import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.membership.Role;
 import java.util.Map;
 import java.util.Optional;

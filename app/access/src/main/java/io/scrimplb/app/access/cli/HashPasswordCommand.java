@@ -1,12 +1,11 @@
 package io.scrimplb.app.access.cli;
 
+import io.scrimplb.app.access.auth.Bcrypt;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.Terminal;
-
-import io.scrimplb.app.access.auth.Bcrypt;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Arrays;

@@ -1,10 +1,11 @@
 package io.scrimplb.app.access.abuse;
 
-import io.scrimplb.app.core.config.ConfigSchema;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.access.config.AutoBanSchema;
 import io.scrimplb.app.core.config.ConfigLoader;
+import io.scrimplb.app.core.config.ConfigSchema;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.Overrides;
@@ -77,7 +78,8 @@ class BansTest {
         Balancer(char name, Duration clockError) throws Exception {
             Path file =
                     Files.writeString(directory.resolve("lb.json"), "{\"load-balancer-config\": {" + settings + "}}");
-            LoadBalancerConfig config = new ConfigLoader(new ConfigSchema(List.of(new AutoBanSchema())), Map.of(), List.of())
+            LoadBalancerConfig config = new ConfigLoader(
+                            new ConfigSchema(List.of(new AutoBanSchema())), Map.of(), List.of())
                     .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE))
                     .config()
                     .loadBalancer();

@@ -1,7 +1,5 @@
 package io.scrimplb.app.access.api;
 
-import io.scrimplb.app.access.abuse.AutoBanSchema;
-import io.scrimplb.app.core.config.ConfigSchema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -11,17 +9,19 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.jimfs.Configuration;
 import com.google.common.jimfs.Jimfs;
-import io.scrimplb.app.core.config.ConfigLoader;
-import io.scrimplb.app.core.config.LoadBalancerConfig;
-import io.scrimplb.app.core.config.LoadRequest;
-import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.access.abuse.Bans;
-import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.access.config.AutoBanSchema;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Caller;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.config.ConfigLoader;
+import io.scrimplb.app.core.config.ConfigSchema;
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.config.LoadRequest;
+import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.HybridClock;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
@@ -59,7 +59,8 @@ class BanResourcesTest {
 
     @BeforeEach
     void open() throws Exception {
-        LoadBalancerConfig config = new ConfigLoader(new ConfigSchema(List.of(new AutoBanSchema())), Map.of(), List.of())
+        LoadBalancerConfig config = new ConfigLoader(
+                        new ConfigSchema(List.of(new AutoBanSchema())), Map.of(), List.of())
                 .load(new LoadRequest(Optional.empty(), Optional.of(Role.LOAD_BALANCER), Overrides.NONE))
                 .config()
                 .loadBalancer();

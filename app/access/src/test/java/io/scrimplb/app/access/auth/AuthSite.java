@@ -1,18 +1,18 @@
 package io.scrimplb.app.access.auth;
 
-import io.scrimplb.app.core.config.ConfigSchema;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
+import io.scrimplb.app.access.AuthFeature;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.ConfigLoader;
+import io.scrimplb.app.core.config.ConfigSchema;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
-import io.scrimplb.app.access.AuthFeature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.Worker;

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
-import io.scrimplb.app.model.application.AuthSpec;
-import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.access.auth.AuthSite.Response;
 import io.scrimplb.app.access.auth.AuthSite.Seen;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;

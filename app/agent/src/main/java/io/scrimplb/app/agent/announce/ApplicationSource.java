@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.announce;
 
-import io.scrimplb.app.core.config.ApplicationConfig;
 import io.scrimplb.app.agent.deploy.Service;
+import io.scrimplb.app.core.config.ApplicationConfig;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

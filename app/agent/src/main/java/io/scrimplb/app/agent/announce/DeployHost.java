@@ -1,14 +1,14 @@
 package io.scrimplb.app.agent.announce;
 
-import io.scrimplb.app.core.config.ApplicationConfig;
-import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.agent.deploy.ApplicationHost;
 import io.scrimplb.app.agent.deploy.Overlay;
 import io.scrimplb.app.agent.deploy.Service;
 import io.scrimplb.app.agent.deploy.SystemdUnit;
-import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.routing.condition.ConditionReports;
 import io.scrimplb.app.routing.condition.FleetUsage;
+import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.tunnel.ApplicationAddresses;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.HoldMode;

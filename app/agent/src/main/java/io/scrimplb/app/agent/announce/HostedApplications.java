@@ -1,16 +1,16 @@
 package io.scrimplb.app.agent.announce;
 
-import io.scrimplb.app.routing.local.server.DirectoryServers;
+import io.scrimplb.app.agent.deploy.Deploys;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
-import io.scrimplb.app.agent.deploy.Deploys;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.routing.local.LoadBalancerAddresses;
-import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.routing.condition.DrainControl;
+import io.scrimplb.app.routing.local.LoadBalancerAddresses;
+import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.app.routing.local.server.DirectoryServers;
 import io.scrimplb.app.routing.tunnel.ApplicationAddresses;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.MembershipEvents;

@@ -1,12 +1,12 @@
 package io.scrimplb.app.agent.announce;
 
+import io.scrimplb.app.agent.deploy.Overlay;
 import io.scrimplb.app.core.config.ApplicationConfig;
 import io.scrimplb.app.core.config.ApplicationTarget;
-import io.scrimplb.app.agent.deploy.Overlay;
-import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.registry.OwnApplication;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;

@@ -2,11 +2,11 @@ package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.core.process.PortWatch;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.tunnel.ApplicationAddresses;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;

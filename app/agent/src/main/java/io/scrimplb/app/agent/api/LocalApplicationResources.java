@@ -1,18 +1,17 @@
 package io.scrimplb.app.agent.api;
 
-import io.scrimplb.app.core.api.Confirmation;
-import io.scrimplb.app.core.api.RevisionJson;
-
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.announce.ApplicationChanges;
-import io.scrimplb.app.core.config.ApplicationFlag;
-import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.api.Confirmation;
+import io.scrimplb.app.core.api.RevisionJson;
+import io.scrimplb.app.core.config.ApplicationFlag;
+import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;

@@ -1,5 +1,9 @@
 package io.scrimplb.app.agent.cli;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.scrimplb.app.agent.api.LocalApplicationResources;
+import io.scrimplb.app.core.api.ReloadResource;
 import io.scrimplb.app.core.cli.AdminClient;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
@@ -7,11 +11,6 @@ import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessSearch;
-
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.scrimplb.app.agent.api.LocalApplicationResources;
-import io.scrimplb.app.core.api.ReloadResource;
 import io.scrimplb.app.core.config.ApplicationFlag;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.model.schema.QuotedText;

@@ -1,6 +1,12 @@
 package io.scrimplb.app.agent.cli;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.agent.api.DeployResources;
+import io.scrimplb.app.agent.deploy.DeployRequest;
 import io.scrimplb.app.core.cli.AdminClient;
+import io.scrimplb.app.core.cli.AdminClient.Reply;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
@@ -8,19 +14,12 @@ import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.ProcessSearch;
-
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.agent.api.DeployResources;
-import io.scrimplb.app.core.cli.AdminClient.Reply;
 import io.scrimplb.app.core.config.ApplicationTarget;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
-import io.scrimplb.app.agent.deploy.DeployRequest;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.time.Duration;

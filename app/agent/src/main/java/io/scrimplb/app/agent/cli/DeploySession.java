@@ -1,15 +1,14 @@
 package io.scrimplb.app.agent.cli;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.agent.deploy.DeployStatus;
 import io.scrimplb.app.core.cli.AdminClient;
+import io.scrimplb.app.core.cli.AdminClient.Reply;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.Terminal;
 import io.scrimplb.app.core.cli.TextTable;
-
-import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.core.cli.AdminClient.Reply;
-import io.scrimplb.app.agent.deploy.DeployStatus;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.time.Duration;

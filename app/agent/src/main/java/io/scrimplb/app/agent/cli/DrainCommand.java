@@ -1,6 +1,10 @@
 package io.scrimplb.app.agent.cli;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import io.scrimplb.app.core.cli.AdminClient;
+import io.scrimplb.app.core.cli.AdminClient.Reply;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
@@ -8,11 +12,6 @@ import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.ProcessSearch;
-
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
-import io.scrimplb.app.core.cli.AdminClient.Reply;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.membership.Role;

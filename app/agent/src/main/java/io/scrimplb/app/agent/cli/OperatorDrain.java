@@ -1,13 +1,12 @@
 package io.scrimplb.app.agent.cli;
 
-import io.scrimplb.app.core.cli.CommandFailure;
-import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.cli.ProcessApi;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.ProcessApi;
 import java.io.PrintWriter;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

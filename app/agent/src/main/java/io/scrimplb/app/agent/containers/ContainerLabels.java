@@ -1,5 +1,6 @@
 package io.scrimplb.app.agent.containers;
 
+import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.core.config.ApplicationConfig;
 import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.app.core.config.ApplicationLabels;
@@ -10,7 +11,6 @@ import io.scrimplb.app.core.config.UnreadableDefinitions;
 import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.ValueOrigin;
-import io.scrimplb.app.agent.containers.engine.Container;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,14 +1,14 @@
 package io.scrimplb.app.agent.containers;
 
-import io.scrimplb.app.core.config.ApplicationConfig;
-import io.scrimplb.app.core.config.ApplicationSettings;
-import io.scrimplb.app.core.config.DockerConfig;
-import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.agent.containers.ContainerLabels.Labelled;
 import io.scrimplb.app.agent.containers.ContainerNetworks.Way;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Container.State;
 import io.scrimplb.app.agent.containers.engine.Image;
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationSettings;
+import io.scrimplb.app.core.config.DockerConfig;
+import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.NamedEndpoint;

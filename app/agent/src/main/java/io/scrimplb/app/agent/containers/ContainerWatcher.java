@@ -1,9 +1,6 @@
 package io.scrimplb.app.agent.containers;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.core.config.ApplicationConfig;
-import io.scrimplb.app.core.config.DockerConfig;
-import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.agent.containers.ContainerNetworks.Way;
 import io.scrimplb.app.agent.containers.ContainerTable.Port;
 import io.scrimplb.app.agent.containers.engine.Container;
@@ -11,8 +8,11 @@ import io.scrimplb.app.agent.containers.engine.EngineClient;
 import io.scrimplb.app.agent.containers.engine.EngineClient.Answer;
 import io.scrimplb.app.agent.containers.engine.EngineSocket;
 import io.scrimplb.app.agent.containers.engine.Image;
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.DockerConfig;
 import io.scrimplb.app.core.process.SocketTable;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.seed.io.Backoff;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.agent.deploy;
 
+import io.scrimplb.app.agent.deploy.SwitchDeploy.Kind;
 import io.scrimplb.app.core.config.ApplicationConfig;
 import io.scrimplb.app.core.config.ApplicationTarget;
-import io.scrimplb.app.agent.deploy.SwitchDeploy.Kind;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Worker;

@@ -1,10 +1,10 @@
 package io.scrimplb.app.agent.deploy;
 
 import io.scrimplb.app.core.config.ApplicationConfig;
-import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.membership.HoldMode;
 import java.time.Instant;
 import java.util.ArrayList;

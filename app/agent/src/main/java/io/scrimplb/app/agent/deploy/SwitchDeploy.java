@@ -1,8 +1,8 @@
 package io.scrimplb.app.agent.deploy;
 
+import io.scrimplb.app.agent.deploy.DeployStatus.State;
 import io.scrimplb.app.core.config.ApplicationConfig;
 import io.scrimplb.app.core.config.ApplicationTarget;
-import io.scrimplb.app.agent.deploy.DeployStatus.State;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationUsage.EndpointRole;

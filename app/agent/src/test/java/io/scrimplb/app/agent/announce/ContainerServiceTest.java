@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.app.core.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerWatcher;
 import io.scrimplb.app.agent.containers.ScriptedEngine;
+import io.scrimplb.app.core.config.DockerConfig;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,7 +1,5 @@
 package io.scrimplb.app.agent.api;
 
-import io.scrimplb.app.routing.api.DescribedApi;
-
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,6 +7,7 @@ import io.scrimplb.app.core.admin.AdminServer;
 import io.scrimplb.app.core.admin.AdminSettings;
 import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.routing.api.DescribedApi;
 import io.scrimplb.app.routing.condition.ConditionReports;
 import io.scrimplb.app.routing.condition.DrainControl;
 import io.scrimplb.app.routing.condition.DrainTracker;

@@ -1,12 +1,11 @@
 package io.scrimplb.app.agent.cli;
 
-import io.scrimplb.app.core.cli.CommandFailure;
-import io.scrimplb.app.core.cli.ExitCode;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import java.util.regex.Pattern;
 import org.junit.jupiter.params.ParameterizedTest;

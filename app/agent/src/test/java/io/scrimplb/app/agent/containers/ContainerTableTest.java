@@ -3,9 +3,9 @@ package io.scrimplb.app.agent.containers;
 import static io.scrimplb.app.agent.containers.ScriptedEngine.container;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.ApplicationConfig;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
+import io.scrimplb.app.core.config.ApplicationConfig;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;

@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.agent.containers.engine.EngineClient;
 import io.scrimplb.app.core.config.ApplicationConfig;
 import io.scrimplb.app.core.config.DockerConfig;
-import io.scrimplb.app.agent.containers.engine.EngineClient;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;

@@ -3,14 +3,14 @@ package io.scrimplb.app.agent.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.core.config.ApplicationConfig;
-import io.scrimplb.app.core.config.ApplicationDefaults;
-import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.agent.deploy.DeployStatus.State;
 import io.scrimplb.app.agent.deploy.Deploys.Signal;
+import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationUsage.VersionState;
 import io.scrimplb.membership.HoldMode;

@@ -3,10 +3,10 @@ package io.scrimplb.app.agent.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.config.ApplicationConfig;
-import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;

@@ -2,9 +2,9 @@ package io.scrimplb.app.core.api;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.model.application.Effects;
 import java.util.Optional;
 
 /** The parameters {@code dry-run} and {@code confirm}, and the effects in an answer. They are the same for every change. */

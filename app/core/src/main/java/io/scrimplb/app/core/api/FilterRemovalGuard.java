@@ -1,9 +1,9 @@
 package io.scrimplb.app.core.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.core.config.FilterSchema;
-import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.store.StoreException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.core.api;
 
-import io.scrimplb.app.core.config.Reload;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.config.Reload;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;

@@ -96,7 +96,8 @@ public final class CommandSpecs {
     }
 
     /** Adds the next argument. Those that are not required come last. The result gives its value. */
-    public static Supplier<Optional<String>> argument(CommandSpec spec, String label, boolean required, String description) {
+    public static Supplier<Optional<String>> argument(
+            CommandSpec spec, String label, boolean required, String description) {
         PositionalParamSpec argument = PositionalParamSpec.builder()
                 .paramLabel(label)
                 .index(Integer.toString(spec.positionalParameters().size()))

@@ -1,13 +1,13 @@
 package io.scrimplb.app.core.cli;
 
+import io.scrimplb.app.core.admin.AdminSocket;
 import io.scrimplb.app.core.config.AdminConfig;
 import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.ValueOrigin;
-import io.scrimplb.app.core.admin.AdminSocket;
-import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;

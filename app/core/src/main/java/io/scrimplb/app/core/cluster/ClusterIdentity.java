@@ -1,8 +1,8 @@
 package io.scrimplb.app.core.cluster;
 
+import io.scrimplb.app.core.admin.ApiTokenKey;
 import io.scrimplb.app.core.config.ClusterConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
-import io.scrimplb.app.core.admin.ApiTokenKey;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.StartException;

@@ -1,7 +1,6 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.model.application.SleepConfig;
-
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;

@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigProblem;
@@ -13,7 +14,6 @@ import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
-import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.membership.wire.WireLimits;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

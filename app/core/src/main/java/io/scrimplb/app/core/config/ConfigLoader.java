@@ -13,7 +13,6 @@ import io.scrimplb.app.model.schema.Values;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -74,7 +73,8 @@ public final class ConfigLoader {
         Substitution substitution = new Substitution(environment, schema::isSecret, problems);
         Mapping tree = fileLayer(file, substitution, problems);
         failOn(problems, !tree.entries().isEmpty());
-        tree = LayerMerge.merge(schema, new EnvironmentLayer(schema, environment, problems).read(substitution.referenced()), tree);
+        tree = LayerMerge.merge(
+                schema, new EnvironmentLayer(schema, environment, problems).read(substitution.referenced()), tree);
         return read(request, file, request.overrides().over(schema, tree), substitution, problems);
     }
 
@@ -92,8 +92,10 @@ public final class ConfigLoader {
         Optional<Path> file = file(request, ignored);
         Substitution substitution = new Substitution(environment, schema::isSecret, ignored);
         Mapping tree = fileLayer(file, substitution, ignored);
-        tree = LayerMerge.merge(schema, new EnvironmentLayer(schema, environment, ignored).read(substitution.referenced()), tree);
-        return read(request, file, locating(request.overrides().over(schema, tree), ""), substitution, new ProblemList());
+        tree = LayerMerge.merge(
+                schema, new EnvironmentLayer(schema, environment, ignored).read(substitution.referenced()), tree);
+        return read(
+                request, file, locating(request.overrides().over(schema, tree), ""), substitution, new ProblemList());
     }
 
     private static boolean locates(String path) {
@@ -128,7 +130,7 @@ public final class ConfigLoader {
         warnings.addAll(FilePermissionChecks.warnings(file, values, substitution.replaced(), environment));
         return new LoadedConfig(
                 schema,
-ScrimpSchema.toConfig(root, schema.sections()),
+                ScrimpSchema.toConfig(root, schema.sections()),
                 file,
                 values,
                 warnings,

@@ -2,10 +2,10 @@ package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ValueType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
 import java.util.ArrayList;
 import java.util.List;
-import io.scrimplb.app.model.schema.ValueType.ObjectType;
 
 /** All keys of the configuration file: the common ones, and the sections of the feature modules. Immutable. */
 public final class ConfigSchema {
@@ -35,7 +35,9 @@ public final class ConfigSchema {
     /** The type with which to read a key. The type of {@code provider-config} depends on the provider beside it. */
     ValueType<?> typeOf(Key<?> key, Values siblings) {
         if (key.type() == ProviderSchema.ANY) {
-            return siblings.findWritten(ProviderSchema.PROVIDER_TYPE).flatMap(ProviderSchema::of).orElse(ProviderSchema.ANY);
+            return siblings.findWritten(ProviderSchema.PROVIDER_TYPE)
+                    .flatMap(ProviderSchema::of)
+                    .orElse(ProviderSchema.ANY);
         }
         return key == ScrimpSchema.LOAD_BALANCER_CONFIG ? loadBalancer : key.type();
     }

@@ -27,7 +27,9 @@ public final class ConfigWarnings {
         ConfigWarnings found = new ConfigWarnings();
         root.find(ScrimpSchema.JOIN_TOKEN).ifPresent(token -> found.checkToken(token, "join-token"));
         for (ConfigSection section : sections) {
-            root.need(ScrimpSchema.LOAD_BALANCER_CONFIG).find(section.key()).ifPresent(written -> section.warn(written, found));
+            root.need(ScrimpSchema.LOAD_BALANCER_CONFIG)
+                    .find(section.key())
+                    .ifPresent(written -> section.warn(written, found));
         }
         found.checkUnused(root.need(ScrimpSchema.LOAD_BALANCER_CONFIG));
         root.need(ScrimpSchema.BACKEND_CONFIG).need(ScrimpSchema.APPLICATIONS).forEach(found::checkApplication);

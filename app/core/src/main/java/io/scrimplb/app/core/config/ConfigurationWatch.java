@@ -1,8 +1,8 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.membership.Role;
 import java.io.File;
 import java.nio.file.Path;

@@ -1,9 +1,8 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
-
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;

@@ -1,7 +1,6 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.model.schema.ConfigProblem;
-
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

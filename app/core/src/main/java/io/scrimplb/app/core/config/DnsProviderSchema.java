@@ -121,8 +121,8 @@ public final class DnsProviderSchema {
                 Optional.of(new DnsProvider.Cloudflare(
                         url(values, "https://api.cloudflare.com/client/v4"), values.need(TOKEN)));
             case DIGITALOCEAN ->
-                Optional.of(
-                        new DnsProvider.DigitalOcean(url(values, "https://api.digitalocean.com/v2"), values.need(TOKEN)));
+                Optional.of(new DnsProvider.DigitalOcean(
+                        url(values, "https://api.digitalocean.com/v2"), values.need(TOKEN)));
             case HETZNER ->
                 Optional.of(new DnsProvider.Hetzner(url(values, "https://api.hetzner.cloud/v1"), values.need(TOKEN)));
             case COMMAND -> Optional.of(new DnsProvider.Command(values.need(COMMAND)));

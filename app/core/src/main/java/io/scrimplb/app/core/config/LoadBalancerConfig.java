@@ -1,14 +1,13 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.model.application.LoginConfig;
-
-import java.util.ArrayList;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -42,7 +41,7 @@ public record LoadBalancerConfig(
         Timeouts timeouts,
         List<LoginConfig> logins,
         Optional<ConsoleConfig> console,
- List<Record> sections) {
+        List<Record> sections) {
     public LoadBalancerConfig {
         allowedListenPorts = List.copyOf(allowedListenPorts);
         allowedDomains = List.copyOf(allowedDomains);

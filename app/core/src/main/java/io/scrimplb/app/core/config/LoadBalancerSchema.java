@@ -1,7 +1,6 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.model.application.LoginConfig;
-
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.model.schema.Key;
@@ -20,7 +19,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 
@@ -329,7 +327,8 @@ final class LoadBalancerSchema {
                         timeouts.need(DRAIN),
                         timeouts.need(TimeoutSchema.TENANT_MAXIMUM)),
                 logins,
-                values.find(ConsoleSchema.CONSOLE).map(console -> ConsoleSchema.toConfig(console, logins)), ofModules);
+                values.find(ConsoleSchema.CONSOLE).map(console -> ConsoleSchema.toConfig(console, logins)),
+                ofModules);
     }
 
     private static TlsConfig tls(Values values) {

@@ -1,7 +1,6 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.model.application.ApplicationVersion;
-
 import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.ValueOrigin;
@@ -80,7 +79,8 @@ public record LoadedConfig(
     /** The same with a change that also applies after each reload. */
     public LoadedConfig map(UnaryOperator<ScrimpConfig> change) {
         return new LoadedConfig(
-                schema, change.apply(config),
+                schema,
+                change.apply(config),
                 file,
                 values,
                 warnings,

@@ -2,7 +2,6 @@ package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
-
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.Collection;
 import java.util.List;

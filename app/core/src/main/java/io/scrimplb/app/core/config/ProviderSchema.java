@@ -65,13 +65,14 @@ public final class ProviderSchema {
     private static final Map<String, ObjectType> BY_PROVIDER = byProvider();
 
     /** The provider's type in lower case. */
-    public static final ScalarType<String> PROVIDER_TYPE = new ScalarType<>(String.join(" | ", BY_PROVIDER.keySet()), text -> {
-        String type = text.toLowerCase(Locale.ROOT);
-        if (!BY_PROVIDER.containsKey(type)) {
-            throw ScalarTypes.unknown("provider", text, BY_PROVIDER.keySet());
-        }
-        return type;
-    });
+    public static final ScalarType<String> PROVIDER_TYPE =
+            new ScalarType<>(String.join(" | ", BY_PROVIDER.keySet()), text -> {
+                String type = text.toLowerCase(Locale.ROOT);
+                if (!BY_PROVIDER.containsKey(type)) {
+                    throw ScalarTypes.unknown("provider", text, BY_PROVIDER.keySet());
+                }
+                return type;
+            });
 
     /** The keys of all providers, for environment variables, because the provider may be set in another place. */
     public static final ObjectType ANY = anyProvider();

@@ -24,7 +24,8 @@ public final class ProxyNetworks {
     /** RFC 1918, RFC 4193 and loopback. Not 100.64.0.0/10 or link-local addresses, which the other customers of a provider may have. */
     private static final String PRIVATE = "10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 127.0.0.0/8 fc00::/7 ::1";
 
-    public static final ScalarType<List<AddressRange>> TYPE = new ScalarType<>("network or preset", ProxyNetworks::parse);
+    public static final ScalarType<List<AddressRange>> TYPE =
+            new ScalarType<>("network or preset", ProxyNetworks::parse);
 
     private ProxyNetworks() {}
 

@@ -1,8 +1,8 @@
 package io.scrimplb.app.core.config;
 
-import java.util.ArrayList;
 import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.membership.Role;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,13 +28,8 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
             ScrimpSchema.BACKEND_CONFIG.name() + "." + ScrimpSchema.APPLICATIONS.name();
 
     /** The common keys of {@code load-balancer-config} that a load balancer reads only at its start. */
-    private static final List<String> FIXED = List.of(
-            "push-period",
-            "push-jitter",
-            "acme",
-            "state-dir",
-            "transport",
-            "limits.memory");
+    private static final List<String> FIXED =
+            List.of("push-period", "push-jitter", "acme", "state-dir", "transport", "limits.memory");
 
     public Reload {
         errors = List.copyOf(errors);

@@ -2,7 +2,6 @@ package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.model.application.VersionRange;
-
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.QuotedText;

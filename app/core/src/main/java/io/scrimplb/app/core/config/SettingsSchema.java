@@ -1,10 +1,9 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.model.application.PlainHttp;
-import io.scrimplb.app.model.application.RolloutSettings;
-
 import io.scrimplb.app.core.config.Setting.Phase;
 import io.scrimplb.app.core.config.Setting.Trait;
+import io.scrimplb.app.model.application.PlainHttp;
+import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;

@@ -1,9 +1,8 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.model.application.ApplicationOwner;
 import io.scrimplb.app.model.application.EndpointOverride;
-
-import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;

@@ -1,8 +1,7 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.model.application.EndpointOverride;
-
 import io.scrimplb.app.core.config.SharedConfig.ApplicationOverride;
+import io.scrimplb.app.model.application.EndpointOverride;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;

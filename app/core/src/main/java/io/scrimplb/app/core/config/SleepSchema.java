@@ -1,7 +1,6 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.model.application.SleepConfig;
-
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ProblemList;

@@ -5,7 +5,6 @@ import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.model.schema.Values;
-
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.core.dnsprovider;
 
 import io.scrimplb.app.core.config.AcmeConfig;
-import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.core.dnsprovider.DnsLookups.Answer;
+import io.scrimplb.app.model.schema.HostPort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

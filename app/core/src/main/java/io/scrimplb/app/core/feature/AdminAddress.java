@@ -1,15 +1,15 @@
 package io.scrimplb.app.core.feature;
 
-import io.scrimplb.app.core.config.AdminConfig;
-import io.scrimplb.app.core.config.LoadedConfig;
-import io.scrimplb.app.core.config.ScrimpConfig;
-import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.core.admin.AdminServer;
 import io.scrimplb.app.core.admin.AdminSettings;
 import io.scrimplb.app.core.admin.AdminSocket;
 import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.core.admin.ApiTokens;
+import io.scrimplb.app.core.config.AdminConfig;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;

@@ -1,21 +1,21 @@
 package io.scrimplb.app.core.cli;
 
-import io.scrimplb.app.core.config.ConfigSchema;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.core.config.ConfigLoader;
-import io.scrimplb.app.core.config.LoadRequest;
-import io.scrimplb.app.core.config.LoadedConfig;
-import io.scrimplb.app.core.config.Overrides;
-import io.scrimplb.app.model.schema.HostPort;
-import io.scrimplb.app.core.feature.AdminAddress;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminPorts;
 import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.config.ConfigLoader;
+import io.scrimplb.app.core.config.ConfigSchema;
+import io.scrimplb.app.core.config.LoadRequest;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.core.feature.AdminAddress;
+import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Prerequisite;
 import io.scrimplb.testing.RefusingAddress;

@@ -1,9 +1,8 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.model.application.RolloutSettings;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.membership.Application;

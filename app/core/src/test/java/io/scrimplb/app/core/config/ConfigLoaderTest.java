@@ -289,7 +289,10 @@ class ConfigLoaderTest {
         List<Path> places = List.of(directory.resolve("none.json"), first, second);
         LoadRequest request = new LoadRequest(Optional.empty(), Optional.empty(), Overrides.NONE);
 
-        assertThat(new ConfigLoader(new ConfigSchema(List.of()), Map.of(), places).load(request).file()).contains(first);
+        assertThat(new ConfigLoader(new ConfigSchema(List.of()), Map.of(), places)
+                        .load(request)
+                        .file())
+                .contains(first);
         assertThat(new ConfigLoader(new ConfigSchema(List.of()), Map.of("SCRIMP_CONFIG", second.toString()), places)
                         .load(request)
                         .config()

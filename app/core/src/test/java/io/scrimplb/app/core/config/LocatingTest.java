@@ -19,8 +19,10 @@ final class LocatingTest {
     Path directory;
 
     private LoadedConfig locate(String yaml) throws Exception {
-        ConfigLoader loader =
-                new ConfigLoader(new ConfigSchema(List.of()), Map.of(), List.of(Files.writeString(directory.resolve("scrimp.yaml"), yaml)));
+        ConfigLoader loader = new ConfigLoader(
+                new ConfigSchema(List.of()),
+                Map.of(),
+                List.of(Files.writeString(directory.resolve("scrimp.yaml"), yaml)));
         LoadRequest request = new LoadRequest(Optional.empty(), Optional.empty(), Overrides.NONE);
         return loader.loadToLocate(request, catchThrowableOfType(ConfigException.class, () -> loader.load(request)));
     }

@@ -1,10 +1,9 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.model.application.RolloutSettings;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.proxy.spec.HashKey;
 import java.time.Duration;
 import java.util.List;

@@ -1,10 +1,9 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.model.application.EndpointOverride;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.config.SharedConfig.ApplicationOverride;
+import io.scrimplb.app.model.application.EndpointOverride;
 import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.ValueOrigin;

@@ -1,10 +1,9 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.model.application.SleepConfig;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.model.application.SleepConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

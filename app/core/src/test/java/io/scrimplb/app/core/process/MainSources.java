@@ -1,12 +1,13 @@
 package io.scrimplb.app.core.process;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
-import java.io.IOException;
+
 /** Finds files in {@code src/main} of all modules of {@code app}, which is the working directory of their tests. */
 public final class MainSources {
     private MainSources() {}
@@ -14,7 +15,8 @@ public final class MainSources {
     /** The files whose names have an ending, sorted by name. */
     public static List<Path> withEnding(String ending) throws IOException {
         List<Path> found = new ArrayList<>();
-        try (var modules = Files.newDirectoryStream(Path.of(""), module -> Files.isDirectory(module.resolve("src/main")))) {
+        try (var modules =
+                Files.newDirectoryStream(Path.of(""), module -> Files.isDirectory(module.resolve("src/main")))) {
             for (Path module : modules) {
                 try (Stream<Path> files = Files.walk(module.resolve("src/main"))) {
                     files.filter(file -> file.toString().endsWith(ending)).forEach(found::add);

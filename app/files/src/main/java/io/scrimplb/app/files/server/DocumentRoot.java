@@ -1,7 +1,7 @@
 package io.scrimplb.app.files.server;
 
-import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.config.ContainedFile;
+import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.proxy.http.RequestPath;
 import java.io.IOException;
 import java.net.URI;

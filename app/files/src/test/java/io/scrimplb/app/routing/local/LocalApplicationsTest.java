@@ -1,7 +1,5 @@
 package io.scrimplb.app.routing.local;
 
-import io.scrimplb.app.files.FilesModule;
-
 import static io.scrimplb.app.routing.local.RawHttp.ask;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,6 +12,7 @@ import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.files.FilesModule;
 import io.scrimplb.membership.Application;
 import io.scrimplb.testing.CapturedLog;
 import java.io.EOFException;

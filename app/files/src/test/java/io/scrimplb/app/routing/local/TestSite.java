@@ -1,12 +1,11 @@
 package io.scrimplb.app.routing.local;
 
-import io.scrimplb.app.files.FilesModule;
-
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.files.FilesModule;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.nio.file.Files;

@@ -5,16 +5,15 @@ import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
-
 import io.scrimplb.app.core.config.LoadBalancerConfig;
-import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.app.routing.balancer.ActiveConfig;
 import io.scrimplb.app.core.store.StoreException;
+import io.scrimplb.app.core.store.embedded.EmbeddedFiles;
+import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.database.Database;
 import io.scrimplb.app.fleet.database.Migrations;
-import io.scrimplb.app.core.store.embedded.EmbeddedFiles;
 import io.scrimplb.app.fleet.postgresql.StoreMaintenance;
+import io.scrimplb.app.routing.balancer.ActiveConfig;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -116,7 +115,8 @@ public final class StoreCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         LoadBalancerConfig config =
                 context.loader().load(flags.request(Optional.empty())).config().loadBalancer();
-        StoreConfig.Login login = config.section(StoreConfig.class).orElseThrow()
+        StoreConfig.Login login = config.section(StoreConfig.class)
+                .orElseThrow()
                 .database()
                 .orElseThrow(() -> new CommandFailure(
                         ExitCode.CONFIGURATION, "no database is configured; set load-balancer-config.store.url"));

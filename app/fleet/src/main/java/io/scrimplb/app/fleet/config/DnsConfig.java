@@ -3,11 +3,8 @@ package io.scrimplb.app.fleet.config;
 import io.scrimplb.app.core.config.DnsProvider;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.config.RoutingHints;
-
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.URI;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -30,7 +27,8 @@ public record DnsConfig(
         Duration ttl,
         Duration maxStopWait,
         Optional<Server> server,
-        Optional<Update> update) implements RoutingHints {
+        Optional<Update> update)
+        implements RoutingHints {
     /** For a load balancer without the key {@code dns}. Others hand it out. */
     public static final DnsConfig NONE =
             new DnsConfig(true, List.of(), 100, Duration.ZERO, Duration.ZERO, Optional.empty(), Optional.empty());

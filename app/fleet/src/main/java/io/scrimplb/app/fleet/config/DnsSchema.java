@@ -2,20 +2,17 @@ package io.scrimplb.app.fleet.config;
 
 import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.DnsProviderSchema;
-import io.scrimplb.app.core.config.Overrides;
-
-import io.scrimplb.app.model.schema.ConfigNode;
-import io.scrimplb.app.model.schema.ValueOrigin;
-import java.util.Map;
-import java.util.Optional;
 import io.scrimplb.app.core.config.DnsProviderSchema.Provider;
+import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
@@ -25,6 +22,8 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -139,7 +138,8 @@ public final class DnsSchema implements ConfigSection {
     public Optional<ConfigNode.Mapping> fromFlags(Overrides flags) {
         ValueOrigin origin = new ValueOrigin.Flag("orchestrator");
         return flags.onlyOrchestrator()
-                ? Optional.of(ConfigNode.Mapping.of(origin, Map.of(HAND_OUT.name(), ConfigNode.Scalar.of(origin, "false"))))
+                ? Optional.of(
+                        ConfigNode.Mapping.of(origin, Map.of(HAND_OUT.name(), ConfigNode.Scalar.of(origin, "false"))))
                 : Optional.empty();
     }
 

@@ -1,16 +1,15 @@
 package io.scrimplb.app.fleet.config;
 
 import io.scrimplb.app.core.config.RoutingHints;
-
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Set;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Settings of the orchestrator.
@@ -18,8 +17,8 @@ import java.util.Optional;
  * @param primary name of the member that may add and remove machines; empty with a database, and perhaps in a dry run
  * @param groups what is scaled; their names are unique
  */
-public record OrchestratorConfig(
-        Optional<String> primary, boolean dryRun, Optional<URI> prometheus, List<Group> groups) implements RoutingHints {
+public record OrchestratorConfig(Optional<String> primary, boolean dryRun, Optional<URI> prometheus, List<Group> groups)
+        implements RoutingHints {
     public OrchestratorConfig {
         groups = List.copyOf(groups);
     }

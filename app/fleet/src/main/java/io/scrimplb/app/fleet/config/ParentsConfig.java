@@ -2,7 +2,6 @@ package io.scrimplb.app.fleet.config;
 
 import io.scrimplb.app.core.config.ClusterConfig;
 import io.scrimplb.app.core.config.SeedSourceConfig;
-
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.TunnelMode;

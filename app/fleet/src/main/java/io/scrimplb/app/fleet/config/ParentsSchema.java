@@ -8,10 +8,9 @@ import io.scrimplb.app.core.config.ProviderSchema;
 import io.scrimplb.app.core.config.ScrimpSchema;
 import io.scrimplb.app.core.config.SecretChecks;
 import io.scrimplb.app.core.config.SeedSourceConfig;
-
-import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
@@ -76,17 +75,17 @@ public final class ParentsSchema implements ConfigSection {
     static final Key<Values> PARENTS = Key.of(
             "parents",
             ObjectType.optional(
-            PROVIDER,
-            PROVIDER_CONFIG,
-            JOIN_TOKEN,
-            CLUSTER_SECRET,
-            CLUSTER_NAME,
-            BIND_ADDRESS,
-            PORT,
-            ADVERTISE_ADDRESS,
-            PORTS,
-            SOURCE_ADDRESSES,
-            TUNNEL),
+                    PROVIDER,
+                    PROVIDER_CONFIG,
+                    JOIN_TOKEN,
+                    CLUSTER_SECRET,
+                    CLUSTER_NAME,
+                    BIND_ADDRESS,
+                    PORT,
+                    ADVERTISE_ADDRESS,
+                    PORTS,
+                    SOURCE_ADDRESSES,
+                    TUNNEL),
             "Load balancers one level up in a tree. This one announces to them what it serves. A change needs a restart.");
 
     @Override

@@ -1,16 +1,16 @@
 package io.scrimplb.app.fleet.dns;
 
-import io.scrimplb.app.core.metrics.Metrics.Descriptor;
 import com.sun.management.OperatingSystemMXBean;
-import io.scrimplb.app.fleet.config.DnsConfig;
 import io.scrimplb.app.core.dnsprovider.TxtStore;
 import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.metrics.Metrics.Descriptor;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Topic;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.fleet.config.DnsConfig;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
 import java.io.IOException;
@@ -123,8 +123,7 @@ public final class DnsService implements AutoCloseable {
         Zone zone = new Zone(own, config.ttl(), self, new SplittableRandom());
         DnsQueryHandler handler = new DnsQueryHandler(
                 zone, new ResponseRateLimit(own.rateLimit(), new SecureRandom().nextLong(), startedNanos));
-        handler.counts()
-                .forEach((result, count) -> metrics.counter(DNS_QUERIES, count::sum, "result", result));
+        handler.counts().forEach((result, count) -> metrics.counter(DNS_QUERIES, count::sum, "result", result));
         return new DnsServer(own.address(), virtual, zone, handler);
     }
 

@@ -1,14 +1,13 @@
 package io.scrimplb.app.fleet.dns;
 
+import io.scrimplb.app.core.config.DnsProvider;
 import io.scrimplb.app.core.dnsprovider.CommandStore;
 import io.scrimplb.app.core.dnsprovider.ProviderStore;
 import io.scrimplb.app.core.dnsprovider.RecordStore;
-
-import io.scrimplb.app.core.config.DnsProvider;
-import io.scrimplb.app.fleet.config.DnsConfig;
 import io.scrimplb.app.core.dnsprovider.RecordStore.RecordSet;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.fleet.config.DnsConfig;
 import io.scrimplb.seed.io.Backoff;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;

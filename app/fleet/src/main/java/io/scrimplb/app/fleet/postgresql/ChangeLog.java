@@ -1,6 +1,5 @@
 package io.scrimplb.app.fleet.postgresql;
 
-import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.ConfigurationRules;
 import io.scrimplb.app.core.store.DocumentContent;
@@ -8,6 +7,7 @@ import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Edit;
 import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.fleet.database.Migrations;
+import io.scrimplb.app.model.schema.QuotedText;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.fleet.postgresql;
 
-import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.database.Database;
 import io.scrimplb.app.fleet.database.ReconnectingConnection;
 import io.scrimplb.seed.io.Backoff;

@@ -1,11 +1,11 @@
 package io.scrimplb.app.fleet.postgresql;
 
-import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Edit;
 import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.core.store.StoreException;
 import io.scrimplb.app.core.store.StoreException.Kind;
+import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.database.Database;
 import io.scrimplb.app.fleet.database.ReconnectingConnection;
 import java.nio.file.Path;

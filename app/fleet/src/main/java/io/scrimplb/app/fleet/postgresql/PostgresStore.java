@@ -1,9 +1,8 @@
 package io.scrimplb.app.fleet.postgresql;
 
-import io.scrimplb.app.core.metrics.Metrics.Descriptor;
-import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.metrics.Metrics.Descriptor;
 import io.scrimplb.app.core.peers.PauseDetector;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Replication;
@@ -22,6 +21,7 @@ import io.scrimplb.app.core.store.SaveResult;
 import io.scrimplb.app.core.store.StoreException;
 import io.scrimplb.app.core.store.StoreStatus;
 import io.scrimplb.app.core.store.StoreStatus.Way;
+import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.database.Database;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,19 +1,19 @@
 package io.scrimplb.app.fleet.tree;
 
-import io.scrimplb.app.fleet.config.ParentsConfig;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.cluster.AddressWatcher;
 import io.scrimplb.app.core.cluster.ClusterAddress;
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.cluster.ClusterSetup;
 import io.scrimplb.app.core.cluster.CredentialRenewal;
 import io.scrimplb.app.core.cluster.KnownSeeds;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.fleet.config.ParentsConfig;
 import io.scrimplb.app.routing.condition.ConditionReports;
 import io.scrimplb.app.routing.condition.DrainTracker;
 import io.scrimplb.app.routing.registry.ClosedPath;

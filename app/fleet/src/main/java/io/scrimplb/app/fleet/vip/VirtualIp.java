@@ -1,9 +1,8 @@
 package io.scrimplb.app.fleet.vip;
 
-import io.scrimplb.app.core.metrics.Metrics.Descriptor;
-import io.scrimplb.app.fleet.config.VirtualIpConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.metrics.Metrics.Descriptor;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
@@ -12,6 +11,7 @@ import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.fleet.config.VirtualIpConfig;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import io.scrimplb.seed.io.IoErrorText;
@@ -40,7 +40,6 @@ import org.slf4j.LoggerFactory;
 public final class VirtualIp implements Feature {
     public static final Descriptor VIRTUAL_IP_HELD = new Descriptor(
             "scrimp_virtual_ip_held", "1 on the load balancer that holds the virtual IP, 0 on those that wait for it.");
-
 
     private static final Logger log = LoggerFactory.getLogger(VirtualIp.class);
 

@@ -1,11 +1,10 @@
 package io.scrimplb.app.fleet.config;
 
-import io.scrimplb.app.core.config.ConfigSchema;
-import io.scrimplb.app.core.config.Loading;
-
-import io.scrimplb.app.fleet.FleetModule;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.config.ConfigSchema;
+import io.scrimplb.app.core.config.Loading;
+import io.scrimplb.app.fleet.FleetModule;
 import io.scrimplb.membership.Role;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;

@@ -1,16 +1,15 @@
 package io.scrimplb.app.fleet.config;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.ConfigSchema;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
-
 import io.scrimplb.app.fleet.FleetModule;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
 import io.scrimplb.membership.Role;
 import java.nio.file.Files;
@@ -59,13 +58,19 @@ class OrchestratorConfigTest {
         LoadedConfig loaded =
                 load("'primary': 'lb1', " + actuator + ", 'applications': [{'name': 'shop', " + actuator + "}]");
 
-        assertThat(loaded.config().loadBalancer().section(OrchestratorConfig.class).orElseThrow().groups())
+        assertThat(loaded.config()
+                        .loadBalancer()
+                        .section(OrchestratorConfig.class)
+                        .orElseThrow()
+                        .groups())
                 .extracting(Group::name)
                 .containsExactly("load balancers", "application shop");
         assertThat(loaded.config().toString()).doesNotContain("hush");
-        assertThat(new ConfigSchema(new FleetModule().sections()).isSecret("load-balancer-config.orchestrator.applications[0].actuator.token"))
+        assertThat(new ConfigSchema(new FleetModule().sections())
+                        .isSecret("load-balancer-config.orchestrator.applications[0].actuator.token"))
                 .isTrue();
-        assertThat(new ConfigSchema(new FleetModule().sections()).isSecret("load-balancer-config.orchestrator.actuator.start"))
+        assertThat(new ConfigSchema(new FleetModule().sections())
+                        .isSecret("load-balancer-config.orchestrator.actuator.start"))
                 .as("it may have the password of a store of secrets")
                 .isTrue();
     }

@@ -1,12 +1,11 @@
 package io.scrimplb.app.fleet.config;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.scrimplb.app.core.config.ConfigSchema;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Loading;
-
 import io.scrimplb.app.fleet.FleetModule;
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
@@ -22,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The key {@code load-balancer-config.parents}. */
 class ParentsSchemaTest {
     private static final Loading.Factory LOADING = new Loading.Factory(new ConfigSchema(new FleetModule().sections()));
-
 
     private static final String MANUAL = "\"provider\": \"manual\", \"provider-config\": {\"ip\": \"10.0.0.1\"}";
 
@@ -48,12 +46,14 @@ class ParentsSchemaTest {
                 .with("SCRIMP_LOAD_BALANCER_CONFIG_PARENTS_JOIN_TOKEN", token)
                 .load();
 
-        ParentsConfig parents = loaded.config().loadBalancer().section(ParentsConfig.class).orElseThrow();
+        ParentsConfig parents =
+                loaded.config().loadBalancer().section(ParentsConfig.class).orElseThrow();
         assertThat(parents.cluster().joinToken()).isPresent();
         assertThat(parents.seedSource().providerConfig().path("ip").asText()).isEqualTo("10.0.0.1");
         assertThat(loaded.config().cluster().secured()).isFalse();
         assertThat(loaded.toString()).doesNotContain(token);
-        assertThat(new ConfigSchema(new FleetModule().sections()).isSecret("load-balancer-config.parents.provider-config.token"))
+        assertThat(new ConfigSchema(new FleetModule().sections())
+                        .isSecret("load-balancer-config.parents.provider-config.token"))
                 .isTrue();
     }
 

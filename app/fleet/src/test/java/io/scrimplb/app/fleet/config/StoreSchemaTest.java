@@ -1,13 +1,12 @@
 package io.scrimplb.app.fleet.config;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.ConfigSchema;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Loading;
-
 import io.scrimplb.app.fleet.FleetModule;
-import static org.assertj.core.api.Assertions.assertThat;
-
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -22,7 +21,12 @@ class StoreSchemaTest {
 
     @Test
     void theEmbeddedStoreIsTheDefault() throws ConfigException {
-        assertThat(LOADING.nothing().load().config().loadBalancer().section(StoreConfig.class).orElseThrow())
+        assertThat(LOADING.nothing()
+                        .load()
+                        .config()
+                        .loadBalancer()
+                        .section(StoreConfig.class)
+                        .orElseThrow())
                 .isEqualTo(new StoreConfig(
                         StoreConfig.Type.EMBEDDED, Optional.empty(), Duration.ofMinutes(1), Duration.ofSeconds(15)));
     }
@@ -54,7 +58,8 @@ class StoreSchemaTest {
                 .load();
         assertThat(loaded.config()
                         .loadBalancer()
-                        .section(StoreConfig.class).orElseThrow()
+                        .section(StoreConfig.class)
+                        .orElseThrow()
                         .database()
                         .orElseThrow()
                         .password())

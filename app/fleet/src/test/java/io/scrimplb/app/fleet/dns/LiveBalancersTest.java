@@ -4,8 +4,8 @@ import static io.scrimplb.app.fleet.dns.DnsQueryHandlerTest.ip;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.fleet.dns.DnsHeartbeat.Duty;
 import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.fleet.dns.DnsHeartbeat.Duty;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;

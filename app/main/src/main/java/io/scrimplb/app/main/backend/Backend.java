@@ -1,13 +1,15 @@
 package io.scrimplb.app.main.backend;
 
-import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.agent.announce.Announcer;
 import io.scrimplb.app.agent.announce.ApplicationTunnels;
 import io.scrimplb.app.agent.announce.HostedApplications;
 import io.scrimplb.app.agent.api.ApplicationResources;
-import io.scrimplb.app.monitoring.api.DoctorResource;
+import io.scrimplb.app.core.admin.AdminSources;
+import io.scrimplb.app.core.admin.ApiTokens;
 import io.scrimplb.app.core.api.ReloadResource;
-import io.scrimplb.app.routing.api.StatusJson;
+import io.scrimplb.app.core.cluster.ClusterAddress;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.cluster.ClusterSetup;
 import io.scrimplb.app.core.config.ConfigurationWatch;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Reload;
@@ -17,19 +19,17 @@ import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.feature.Features;
 import io.scrimplb.app.core.feature.RunningRole;
-import io.scrimplb.app.core.admin.AdminSources;
-import io.scrimplb.app.core.admin.ApiTokens;
-import io.scrimplb.app.core.cluster.ClusterAddress;
-import io.scrimplb.app.core.cluster.ClusterIdentity;
-import io.scrimplb.app.core.cluster.ClusterSetup;
 import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.monitoring.doctor.BackendChecks;
-import io.scrimplb.app.monitoring.doctor.SeedCheck;
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.main.ScrimpModules;
+import io.scrimplb.app.monitoring.api.DoctorResource;
+import io.scrimplb.app.monitoring.doctor.BackendChecks;
+import io.scrimplb.app.monitoring.doctor.SeedCheck;
+import io.scrimplb.app.routing.api.StatusJson;
+import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.Role;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -70,8 +70,8 @@ public final class Backend implements RunningRole {
         // A backend does not learn which tokens are revoked, so it lets them only read.
         this.admin = new AdminAddress(
                 loaded, Role.BACKEND, state, ApiTokens.readOnly(identity::acceptedApiTokenKeys), this::adminSources);
-        this.applications =
-                new HostedApplications(loaded, Role.BACKEND, cluster, admin::address, state, files, ScrimpModules.directoryServers(), metrics);
+        this.applications = new HostedApplications(
+                loaded, Role.BACKEND, cluster, admin::address, state, files, ScrimpModules.directoryServers(), metrics);
         Announcer announcer = applications.announcer();
         ApplicationTunnels tunnels = applications.tunnels();
         this.status = new BackendStatus(

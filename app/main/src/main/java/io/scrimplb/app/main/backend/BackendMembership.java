@@ -1,9 +1,6 @@
 package io.scrimplb.app.main.backend;
 
 import io.scrimplb.app.agent.announce.Announcer;
-import io.scrimplb.app.core.config.LoadedConfig;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.cluster.AddressWatcher;
 import io.scrimplb.app.core.cluster.BrokenLinks;
 import io.scrimplb.app.core.cluster.ClusterAddress;
@@ -11,10 +8,13 @@ import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.cluster.ClusterSetup;
 import io.scrimplb.app.core.cluster.CredentialRenewal;
 import io.scrimplb.app.core.cluster.KnownSeeds;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.routing.balancer.ClusterMetrics;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.routing.balancer.ClusterMetrics;
 import io.scrimplb.app.routing.registry.MemberEvent;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.ClusterView;

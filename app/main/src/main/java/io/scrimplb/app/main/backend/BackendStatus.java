@@ -1,7 +1,6 @@
 package io.scrimplb.app.main.backend;
 
 import io.scrimplb.app.core.cluster.RefusalReports;
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Version;
@@ -9,6 +8,7 @@ import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.MemberStatus.Condition;
+import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;

@@ -1,5 +1,14 @@
 package io.scrimplb.app.main.balancer;
 
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.cluster.ClusterSetup;
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.Features;
+import io.scrimplb.app.core.feature.RunningRole;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.process.handover.HandoverState;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.routing.balancer.AccessLogSlot;
 import io.scrimplb.app.routing.balancer.BalancerCore;
@@ -7,36 +16,20 @@ import io.scrimplb.app.routing.balancer.BalancerExtension;
 import io.scrimplb.app.routing.balancer.ClientGate;
 import io.scrimplb.app.routing.balancer.FeatureModule;
 import io.scrimplb.app.routing.balancer.ListenDefaults;
-
-import io.scrimplb.app.core.config.LoadBalancerConfig;
-import io.scrimplb.app.core.config.LoadedConfig;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.Features;
-import io.scrimplb.app.core.feature.RunningRole;
-import io.scrimplb.app.core.cluster.ClusterIdentity;
-import io.scrimplb.app.core.cluster.ClusterSetup;
-import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.app.core.process.handover.HandoverState;
 import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.control.ControlStatus;
-import io.scrimplb.membership.Membership;
-import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import java.net.InetSocketAddress;
-import java.time.Clock;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -89,7 +82,8 @@ public final class LoadBalancer implements RunningRole {
         LoadBalancer balancer;
         try {
             boolean replacing = !handedOver.equals(HandoverState.NONE);
-            var core = new BalancerCore(loaded, identity, listen, proxy, accessLog, ScrimpModules.directoryServers(), replacing);
+            var core = new BalancerCore(
+                    loaded, identity, listen, proxy, accessLog, ScrimpModules.directoryServers(), replacing);
             balancer = new LoadBalancer(core, warmUp);
         } catch (RuntimeException | Error e) {
             proxy.handover().closeUnused();
@@ -110,7 +104,11 @@ public final class LoadBalancer implements RunningRole {
     /** The reasons why clients should not be sent here yet; empty if they can be. */
     public List<String> notReady() {
         List<String> reasons = core.readiness().notReady();
-        return reasons.isEmpty() ? core.extensions().stream().flatMap(extension -> extension.portsNotOpen().stream()).toList() : reasons;
+        return reasons.isEmpty()
+                ? core.extensions().stream()
+                        .flatMap(extension -> extension.portsNotOpen().stream())
+                        .toList()
+                : reasons;
     }
 
     /** As {@link MemberConditions#held}. */

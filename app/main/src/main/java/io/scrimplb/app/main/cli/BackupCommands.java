@@ -6,13 +6,12 @@ import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessSearch;
-
-import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.ContainedFile;
-import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.process.state.Backup;
 import io.scrimplb.app.core.process.state.Restoration;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;

@@ -5,7 +5,6 @@ import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
-
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.CertificateFiles;
 import io.scrimplb.app.core.config.JsonSchema;
@@ -101,7 +100,10 @@ record ConfigCommands(CommandContext context) {
                 spec, "For the files of applications. Default: for the configuration file", "--applications");
         return CommandSpecs.runs(spec, () -> {
             context.out()
-                    .println((applications.getAsBoolean() ? JsonSchema.ofApplications() : JsonSchema.ofConfiguration(context.loader().schema()))
+                    .println((applications.getAsBoolean()
+                                    ? JsonSchema.ofApplications()
+                                    : JsonSchema.ofConfiguration(
+                                            context.loader().schema()))
                             .toPrettyString());
             return ExitCode.OK;
         });

@@ -1,8 +1,7 @@
 package io.scrimplb.app.main.cli;
 
-import io.scrimplb.app.core.cli.TextTable;
-
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.core.cli.TextTable;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

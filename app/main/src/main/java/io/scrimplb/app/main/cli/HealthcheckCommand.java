@@ -6,7 +6,6 @@ import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessSearch;
-
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.seed.io.IoErrorText;

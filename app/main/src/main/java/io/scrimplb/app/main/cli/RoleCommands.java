@@ -5,7 +5,6 @@ import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
-
 import io.scrimplb.app.core.config.AcmeConfig;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.StaticBackendLimit;

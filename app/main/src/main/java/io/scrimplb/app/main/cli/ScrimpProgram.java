@@ -5,22 +5,19 @@ import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.RoleRunner;
-
-import io.scrimplb.app.routing.balancer.FeatureModule;
-import io.scrimplb.app.main.ScrimpModules;
-import java.util.ArrayList;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.main.ScrimpModules;
+import io.scrimplb.app.routing.balancer.FeatureModule;
 import java.io.PrintWriter;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -38,7 +35,22 @@ final class ScrimpProgram {
             "Machines: invite members revoke backup restore");
 
     /** The commands that belong to no feature module. */
-    private static final List<String> COMMON = List.of("lb", "backend", "demo", "validate", "config", "invite", "members", "revoke", "secret", "token", "explain", "backup", "restore", "healthcheck", "jvm-options");
+    private static final List<String> COMMON = List.of(
+            "lb",
+            "backend",
+            "demo",
+            "validate",
+            "config",
+            "invite",
+            "members",
+            "revoke",
+            "secret",
+            "token",
+            "explain",
+            "backup",
+            "restore",
+            "healthcheck",
+            "jvm-options");
 
     private final CommandContext context;
     private final boolean debug;
@@ -59,7 +71,8 @@ final class ScrimpProgram {
             PrintWriter out,
             PrintWriter err,
             BooleanSupplier interactive) {
-        this.context = new CommandContext(roles, new ConfigLoader(ScrimpModules.schema(), environment, searchPath), out, err, interactive);
+        this.context = new CommandContext(
+                roles, new ConfigLoader(ScrimpModules.schema(), environment, searchPath), out, err, interactive);
         this.debug = !List.of("", "0", "false").contains(environment.getOrDefault(DEBUG_VARIABLE, ""));
     }
 
@@ -156,7 +169,8 @@ final class ScrimpProgram {
             case "backend" -> new RoleCommands(context).backend();
             case "demo" -> new RoleCommands(context).demo();
             case "validate" -> new ConfigCommands(context).validate();
-            case "config" -> CommandSpecs.group(
+            case "config" ->
+                CommandSpecs.group(
                                 "config",
                                 "Shows the configuration.",
                                 "a command is missing; use 'scrimp config show' or 'scrimp config schema'",
@@ -167,8 +181,10 @@ final class ScrimpProgram {
             case "invite" -> new InviteCommand(context).spec();
             case "members" -> new MemberCommands(context).members();
             case "revoke" -> new MemberCommands(context).revoke();
-            case "secret" -> new SecretCommand(context).spec().addSubcommand("rotate", new MemberCommands(context).rotate());
-            case "token" -> CommandSpecs.group(
+            case "secret" ->
+                new SecretCommand(context).spec().addSubcommand("rotate", new MemberCommands(context).rotate());
+            case "token" ->
+                CommandSpecs.group(
                                 "token",
                                 "Makes and lists tokens for automatic scaling and the admin API.",
                                 "a command is missing; use 'scrimp token create' or 'scrimp token list'",

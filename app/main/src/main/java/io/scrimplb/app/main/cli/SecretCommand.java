@@ -3,7 +3,6 @@ package io.scrimplb.app.main.cli;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ExitCode;
-
 import io.scrimplb.membership.trust.ClusterSecret;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Model.CommandSpec;

@@ -1,20 +1,19 @@
 package io.scrimplb.app.main.cli;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.ApiToken;
+import io.scrimplb.app.core.admin.ApiTokenKey;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
-
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.scrimplb.app.core.cluster.ClusterBootstrap;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.app.model.schema.QuotedText;
-import io.scrimplb.app.core.admin.Access;
-import io.scrimplb.app.core.admin.ApiToken;
-import io.scrimplb.app.core.admin.ApiTokenKey;
-import io.scrimplb.app.core.cluster.ClusterBootstrap;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;

@@ -2,10 +2,9 @@ package io.scrimplb.app.main.cli;
 
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ExitCode;
-
-import io.scrimplb.app.main.demo.Demo;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.main.demo.Demo;
 import io.scrimplb.app.main.warmup.WarmUp;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -2,7 +2,6 @@ package io.scrimplb.app.main.cli;
 
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ExitCode;
-
 import io.scrimplb.app.model.schema.Suggestion;
 import java.io.PrintWriter;
 import java.util.Arrays;

@@ -6,5 +6,4 @@
 package io.scrimplb.app.main.cli;
 
 import io.scrimplb.app.core.cli.RoleRunner;
-
 import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,8 @@
 package io.scrimplb.app.main.demo;
 
-import io.scrimplb.app.access.ConsoleFeature;
-import io.scrimplb.app.main.ScrimpModules;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.access.ConsoleFeature;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.LoadRequest;
@@ -11,10 +10,11 @@ import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.core.feature.RunningRole;
 import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
+import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.backend.Backend;
-import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
+import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import java.io.IOException;
@@ -131,7 +131,11 @@ public final class Demo implements RunningRole {
             parts.add(Backend.start(load(json, backend, name, Role.BACKEND)));
         }
         awaitRouted(loadBalancer);
-        adminUrl = loadBalancer.feature(ConsoleFeature.class).flatMap(ConsoleFeature::operatorLink).map(CompletableFuture::join).orElse("");
+        adminUrl = loadBalancer
+                .feature(ConsoleFeature.class)
+                .flatMap(ConsoleFeature::operatorLink)
+                .map(CompletableFuture::join)
+                .orElse("");
     }
 
     /** Waits for both backends, so that the first request of the user finds them. */

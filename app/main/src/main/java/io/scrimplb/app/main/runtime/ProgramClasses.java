@@ -44,12 +44,18 @@ final class ProgramClasses {
             "io.scrimplb.app.core.certificates",
             "io.scrimplb.app.monitoring.report",
             "io.scrimplb.app.monitoring.metrics",
+            "io.scrimplb.app.access",
+            "io.scrimplb.app.acme",
+            "io.scrimplb.app.fleet",
+            "io.scrimplb.app.monitoring",
             "io.scrimplb.app.routing",
+            "io.scrimplb.app.routing.balancer",
             "io.scrimplb.app.routing.registry",
             "io.scrimplb.app.core.store");
 
     /** Only with one of these packages does a backend carry the traffic of clients. */
-    private static final List<String> FORWARDING = List.of("io.scrimplb.proxy.tunnel", "io.scrimplb.app.routing.local.server");
+    private static final List<String> FORWARDING =
+            List.of("io.scrimplb.proxy.tunnel", "io.scrimplb.app.routing.local.server");
 
     private ProgramClasses() {}
 
@@ -68,7 +74,7 @@ final class ProgramClasses {
 
     private static List<String> unneeded(RunningRole role, ClassLoader loader) {
         // A process runs only one command.
-        List<String> packages = new ArrayList<>(List.of("io.scrimplb.app.main.cli"));
+        List<String> packages = new ArrayList<>(List.of("io.scrimplb.app.main.cli", "io.scrimplb.app.core.cli"));
         if (role instanceof Backend) {
             packages.addAll(OF_LOAD_BALANCERS);
             if (FORWARDING.stream().allMatch(name -> loader.getDefinedPackage(name) == null)) {

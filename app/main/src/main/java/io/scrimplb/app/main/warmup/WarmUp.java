@@ -1,6 +1,5 @@
 package io.scrimplb.app.main.warmup;
 
-import io.scrimplb.app.main.ScrimpModules;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.api.LogLevel;
@@ -13,9 +12,10 @@ import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.backend.Backend;
-import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.proxy.ProxyEngine;

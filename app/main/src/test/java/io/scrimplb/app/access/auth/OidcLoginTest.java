@@ -1,21 +1,21 @@
 package io.scrimplb.app.access.auth;
 
-import io.scrimplb.app.main.ScrimpModules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpExchange;
+import io.scrimplb.app.access.auth.CookieClient.Reply;
+import io.scrimplb.app.access.auth.oidc.TestProvider;
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
 import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
-import io.scrimplb.app.access.auth.CookieClient.Reply;
-import io.scrimplb.app.access.auth.oidc.TestProvider;
-import io.scrimplb.app.routing.balancer.ListenDefaults;
+import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.LocalHttp;
 import io.scrimplb.testing.RefusingAddress;

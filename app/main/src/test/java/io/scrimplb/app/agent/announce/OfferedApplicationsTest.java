@@ -1,12 +1,12 @@
 package io.scrimplb.app.agent.announce;
 
-import io.scrimplb.app.files.FilesModule;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.config.ApplicationDirectory;
-import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.files.FilesModule;
+import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.seed.io.IpLiteral;
@@ -29,7 +29,8 @@ final class OfferedApplicationsTest {
 
     private final ManualWorker lookups = new ManualWorker();
     private List<String> records = List.of();
-    private final LocalApplications local = new LocalApplications((from, to) -> false, true, Optional.empty(), new FilesModule());
+    private final LocalApplications local =
+            new LocalApplications((from, to) -> false, true, Optional.empty(), new FilesModule());
     private final OfferedApplications announcement = new OfferedApplications(
             List.of("directory"), local, new HostLookups(this::lookUp, lookups), null, TunnelMode.ON);
 

@@ -1,9 +1,9 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.main.ScrimpModules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.core.process.GeneratedPage;
+import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.ValueType.ListType;

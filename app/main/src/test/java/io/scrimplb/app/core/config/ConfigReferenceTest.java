@@ -1,10 +1,10 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.main.ScrimpModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.GeneratedPage;
 import io.scrimplb.app.core.process.Promised;
+import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.schema.Key;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -30,7 +30,8 @@ final class ConfigReferenceTest {
 
     @Test
     void releasedKeysKeepTheirNamesValuesAndDefaults() throws IOException {
-        List<String> facts = new ArrayList<>(facts(ScrimpModules.schema().root().keys()).toList());
+        List<String> facts =
+                new ArrayList<>(facts(ScrimpModules.schema().root().keys()).toList());
         ProviderSchema.all()
                 .forEach((name, type) -> facts(type.keys()).forEach(fact -> facts.add("provider:" + name + fact)));
         DocumentSchema.KINDS.forEach(

@@ -1,6 +1,5 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.main.ScrimpModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -8,9 +7,10 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
+import io.scrimplb.app.core.process.MainSources;
+import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.app.core.process.MainSources;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

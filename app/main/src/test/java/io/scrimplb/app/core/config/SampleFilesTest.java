@@ -1,13 +1,12 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.monitoring.accesslog.AccessLogConfig;
-
-import io.scrimplb.app.main.ScrimpModules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.monitoring.config.AccessLogConfig;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
@@ -237,7 +236,11 @@ class SampleFilesTest {
         assertThat(config.loadBalancer().allowedListenPorts()).hasToString("[80, 443, 8000-8999]");
         assertThat(config.loadBalancer().limits().toSpec()).isEqualTo(LimitSpec.defaults());
         assertThat(config.loadBalancer().timeouts().toSpec()).isEqualTo(TimeoutSpec.defaults());
-        assertThat(config.loadBalancer().section(AccessLogConfig.class).orElseThrow().format()).isEqualTo(AccessLogConfig.Format.OFF);
+        assertThat(config.loadBalancer()
+                        .section(AccessLogConfig.class)
+                        .orElseThrow()
+                        .format())
+                .isEqualTo(AccessLogConfig.Format.OFF);
         assertThat(config.loadBalancer().defaults().settings().balance()).isEqualTo(BalancePolicy.P2C);
         assertThat(config.loadBalancer().transport()).isEqualTo(Transport.AUTO);
     }

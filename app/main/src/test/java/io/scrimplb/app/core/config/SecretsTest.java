@@ -1,9 +1,9 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.main.ScrimpModules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.ScalarTypes;

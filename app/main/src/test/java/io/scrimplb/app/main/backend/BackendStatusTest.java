@@ -3,9 +3,9 @@ package io.scrimplb.app.main.backend;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.access.auth.oidc.TestProvider;
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
 import io.scrimplb.app.core.config.ConfigException;
-import io.scrimplb.app.access.auth.oidc.TestProvider;
 import io.scrimplb.app.main.balancer.InProcessBalancer.Response;
 import io.scrimplb.testing.LocalHttp;
 import java.io.BufferedReader;

@@ -1,8 +1,5 @@
 package io.scrimplb.app.main.balancer;
 
-import io.scrimplb.app.main.ScrimpModules;
-import io.scrimplb.app.routing.balancer.ListenDefaults;
-
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -11,6 +8,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.main.ScrimpModules;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.seed.io.JsonTrees;

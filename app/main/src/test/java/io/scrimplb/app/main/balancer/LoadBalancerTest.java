@@ -1,8 +1,5 @@
 package io.scrimplb.app.main.balancer;
 
-import io.scrimplb.app.main.ScrimpModules;
-import io.scrimplb.app.routing.balancer.ListenDefaults;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -12,6 +9,8 @@ import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.main.ScrimpModules;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.DatagramSocket;

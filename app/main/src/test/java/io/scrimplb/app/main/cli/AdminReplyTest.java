@@ -1,9 +1,8 @@
 package io.scrimplb.app.main.cli;
 
-import io.scrimplb.app.core.cli.AdminClient;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.cli.AdminClient;
 import org.junit.jupiter.api.Test;
 
 /** Texts of the admin API, some of which applications and backends choose. */

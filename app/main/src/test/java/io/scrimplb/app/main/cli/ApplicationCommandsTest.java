@@ -1,8 +1,5 @@
 package io.scrimplb.app.main.cli;
 
-import io.scrimplb.app.core.cli.AdminClient;
-
-import io.scrimplb.app.main.ScrimpModules;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,21 +7,23 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import io.scrimplb.app.agent.api.LocalApplicationResources;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.ApiToken;
+import io.scrimplb.app.core.admin.ApiTokenKey;
+import io.scrimplb.app.core.cli.AdminClient;
 import io.scrimplb.app.core.config.ApplicationFlag;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.main.ScrimpModules;
+import io.scrimplb.app.main.backend.Backend;
+import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.model.schema.HostPort;
-import io.scrimplb.app.core.admin.Access;
-import io.scrimplb.app.core.admin.ApiToken;
-import io.scrimplb.app.core.admin.ApiTokenKey;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.RegistryStatus;
-import io.scrimplb.app.main.backend.Backend;
-import io.scrimplb.app.routing.balancer.ListenDefaults;
-import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;

@@ -1,12 +1,11 @@
 package io.scrimplb.app.main.cli;
 
-import io.scrimplb.app.core.cli.CommandFailure;
-import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.cli.RoleRunner;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.RoleRunner;
 import io.scrimplb.app.core.config.ApplicationConfig;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.SeedSourceConfig;

@@ -1,7 +1,6 @@
 package io.scrimplb.app.main.cli;
 
 import io.scrimplb.app.core.cli.ExitCode;
-
 import io.scrimplb.app.core.process.GeneratedPage;
 import io.scrimplb.app.core.process.Promised;
 import java.io.IOException;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.scrimplb.app.routing.api.ExplainResource;
-import io.scrimplb.app.routing.api.StatusJson;
 import io.scrimplb.app.core.admin.AdminServer;
 import io.scrimplb.app.core.admin.AdminSettings;
 import io.scrimplb.app.core.admin.AdminSources;
+import io.scrimplb.app.routing.api.ExplainResource;
+import io.scrimplb.app.routing.api.StatusJson;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;

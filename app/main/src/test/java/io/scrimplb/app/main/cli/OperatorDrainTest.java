@@ -2,7 +2,6 @@ package io.scrimplb.app.main.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.routing.api.StatusJson;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.AdminServer;
@@ -10,8 +9,9 @@ import io.scrimplb.app.core.admin.AdminSettings;
 import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.api.StatusJson;
 import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.Role;
 import java.io.PrintWriter;
 import java.io.StringWriter;

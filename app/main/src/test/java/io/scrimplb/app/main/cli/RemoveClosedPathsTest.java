@@ -1,6 +1,5 @@
 package io.scrimplb.app.main.cli;
 
-import io.scrimplb.app.main.ScrimpModules;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -10,9 +9,10 @@ import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.backend.Backend;
-import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.CapturedLog;
 import io.scrimplb.testing.RefusingAddress;

@@ -1,9 +1,8 @@
 package io.scrimplb.app.main.cli;
 
-import io.scrimplb.app.core.cli.RoleRunner;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.cli.RoleRunner;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;

@@ -1,17 +1,11 @@
 package io.scrimplb.app.main.runtime;
 
-import io.scrimplb.app.access.abuse.Bans;
-import io.scrimplb.app.access.auth.PasswordChecks;
-import io.scrimplb.app.fleet.dns.DnsService;
-import io.scrimplb.app.fleet.vip.VirtualIp;
-import io.scrimplb.app.monitoring.MonitoringModule;
-import io.scrimplb.app.main.ScrimpModules;
-import io.scrimplb.app.fleet.postgresql.PostgresStore;
-import java.util.regex.Pattern;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.GeneratedPage;
-import io.scrimplb.app.core.process.Promised;
+import io.scrimplb.app.access.abuse.Bans;
+import io.scrimplb.app.access.auth.PasswordChecks;
+import io.scrimplb.app.acme.order.AcmeService;
+import io.scrimplb.app.acme.order.AcmeSettings;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.certificates.CertificateSource;
 import io.scrimplb.app.core.certificates.CertificateStatus;
@@ -19,17 +13,23 @@ import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.core.config.TlsConfig;
-import io.scrimplb.app.acme.order.AcmeService;
-import io.scrimplb.app.acme.order.AcmeSettings;
 import io.scrimplb.app.core.metrics.AppMetrics;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.routing.balancer.ClusterMetrics;
+import io.scrimplb.app.core.process.GeneratedPage;
+import io.scrimplb.app.core.process.MainSources;
+import io.scrimplb.app.core.process.Promised;
+import io.scrimplb.app.core.store.StoreStatus;
+import io.scrimplb.app.fleet.dns.DnsService;
+import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorFigures;
+import io.scrimplb.app.fleet.postgresql.PostgresStore;
+import io.scrimplb.app.fleet.vip.VirtualIp;
+import io.scrimplb.app.main.ScrimpModules;
+import io.scrimplb.app.monitoring.MonitoringModule;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
 import io.scrimplb.app.monitoring.metrics.LoadBalancerMetrics;
-import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorFigures;
+import io.scrimplb.app.routing.balancer.ClusterMetrics;
 import io.scrimplb.app.routing.registry.MemberEvent;
-import io.scrimplb.app.core.store.StoreStatus;
 import io.scrimplb.membership.MembershipStats;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
@@ -51,7 +51,6 @@ import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import io.scrimplb.app.core.process.MainSources;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
@@ -63,6 +62,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -211,7 +211,9 @@ class MetricsPageTest {
             DECLARED.matcher(Files.readString(source)).results().forEach(found -> names.add(found.group(1)));
         }
 
-        assertThat(names).contains("scrimp_members").allSatisfy(name -> assertThat(page).contains("| `" + name + "` |"));
+        assertThat(names)
+                .contains("scrimp_members")
+                .allSatisfy(name -> assertThat(page).contains("| `" + name + "` |"));
     }
 
     @Test

@@ -1,6 +1,5 @@
 package io.scrimplb.app.monitoring.console;
 
-import io.scrimplb.app.main.ScrimpModules;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,10 +11,11 @@ import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
-import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
+import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.backend.Backend;
-import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
+import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;

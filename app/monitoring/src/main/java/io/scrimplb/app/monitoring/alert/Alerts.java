@@ -1,15 +1,16 @@
 package io.scrimplb.app.monitoring.alert;
 
-import io.scrimplb.app.monitoring.alert.AlertConfig.Webhook;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Topic;
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.monitoring.config.AlertConfig;
+import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
+import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.seed.io.BoundedHttpClient;
 import java.time.Clock;

@@ -1,10 +1,10 @@
 package io.scrimplb.app.monitoring.alert;
 
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.routing.registry.LeasedApplication;
 import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.monitoring.alert;
 
-import io.scrimplb.app.monitoring.alert.AlertConfig.Webhook;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
 import io.scrimplb.seed.io.Backoff;
 import io.scrimplb.seed.io.BoundedHttpClient;
 import io.scrimplb.seed.io.IoErrorText;

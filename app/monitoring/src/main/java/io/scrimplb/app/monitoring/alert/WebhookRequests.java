@@ -1,8 +1,8 @@
 package io.scrimplb.app.monitoring.alert;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.monitoring.alert.AlertConfig.Webhook;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
 import io.scrimplb.seed.io.JsonTrees;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;

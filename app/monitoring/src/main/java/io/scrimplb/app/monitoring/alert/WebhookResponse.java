@@ -1,6 +1,6 @@
 package io.scrimplb.app.monitoring.alert;
 
-import io.scrimplb.app.monitoring.alert.AlertConfig.Webhook;
+import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
 import io.scrimplb.seed.io.BoundedHttpClient;
 import java.net.URI;
 import java.net.URLDecoder;

@@ -4,12 +4,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.monitoring.report.EventQuery;
 import io.scrimplb.app.monitoring.report.FleetPart;
 import io.scrimplb.app.monitoring.report.FleetView;
 import io.scrimplb.app.monitoring.report.HistoryQuery;
 import io.scrimplb.app.monitoring.report.HistoryQuery.Scope;
-import io.scrimplb.app.core.process.Subject;
 import java.time.Instant;
 import java.util.List;
 

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.cli;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
@@ -7,8 +8,6 @@ import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.FigureText;
 import io.scrimplb.app.core.cli.ProcessApi;
-
-import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.monitoring.cli;
 
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.monitoring.report.StatusView;
 import io.scrimplb.app.monitoring.report.StatusView.App;
 import io.scrimplb.app.monitoring.report.StatusView.Endpoint;
-import io.scrimplb.app.core.process.Problem;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

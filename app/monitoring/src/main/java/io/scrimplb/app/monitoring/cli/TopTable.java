@@ -2,7 +2,6 @@ package io.scrimplb.app.monitoring.cli;
 
 import io.scrimplb.app.core.cli.FigureText;
 import io.scrimplb.app.core.cli.TextTable;
-
 import io.scrimplb.app.monitoring.report.StatusView;
 import io.scrimplb.app.monitoring.report.StatusView.App;
 import io.scrimplb.app.monitoring.report.StatusView.Endpoint;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.monitoring.doctor;
 
 import io.scrimplb.app.core.config.ApplicationDefaults;
-import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.core.process.SocketTable;
+import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.spec.EndpointSpec;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.monitoring.doctor.Doctor.Check;
 import io.scrimplb.app.core.process.ConnectProbe;
 import io.scrimplb.app.core.process.ConnectProbe.Result;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.monitoring.doctor.Doctor.Check;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;

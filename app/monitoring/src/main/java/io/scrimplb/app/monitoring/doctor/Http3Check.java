@@ -1,7 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.monitoring.doctor.PeerProbe.PeerResult;
 import io.scrimplb.app.core.process.ConnectProbe.Result;
+import io.scrimplb.app.monitoring.doctor.PeerProbe.PeerResult;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import java.net.InetSocketAddress;

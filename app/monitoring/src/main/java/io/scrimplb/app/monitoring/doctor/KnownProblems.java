@@ -1,8 +1,8 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.monitoring.report.StatusView.ReportedProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.monitoring.report.StatusView.ReportedProblem;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;

@@ -1,15 +1,15 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.monitoring.alert.AlertConfig;
-import io.scrimplb.app.monitoring.accesslog.AccessLogConfig;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.monitoring.config.AccessLogConfig;
+import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.monitoring.report.FleetPart;
 import io.scrimplb.app.monitoring.report.FleetView;
 import io.scrimplb.app.monitoring.report.StatusView;
 import io.scrimplb.app.monitoring.report.TrafficHistory;
-import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.ProxyEngine;

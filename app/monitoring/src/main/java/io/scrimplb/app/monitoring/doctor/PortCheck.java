@@ -1,8 +1,8 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import io.scrimplb.app.core.process.ConnectProbe.Result;
 import io.scrimplb.app.monitoring.doctor.PeerProbe.Observation;
 import io.scrimplb.app.monitoring.doctor.PeerProbe.PeerResult;
-import io.scrimplb.app.core.process.ConnectProbe.Result;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ListenPort;
 import java.net.InetAddress;

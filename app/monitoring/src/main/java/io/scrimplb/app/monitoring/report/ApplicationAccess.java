@@ -1,8 +1,8 @@
 package io.scrimplb.app.monitoring.report;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;

@@ -1,11 +1,10 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.status.ProblemJson;
-import io.scrimplb.app.routing.traffic.TrafficStats;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.routing.status.ProblemJson;
+import io.scrimplb.app.routing.traffic.TrafficStats;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -1,11 +1,10 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.status.ClusterEvent;
-
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.Document;
 import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.app.routing.status.ClusterEvent;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Consumer;

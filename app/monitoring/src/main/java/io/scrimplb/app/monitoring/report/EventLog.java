@@ -1,9 +1,8 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.status.ClusterEvent;
-
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.scrimplb.app.routing.status.ClusterEvent;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;

@@ -1,10 +1,9 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.status.ProblemJson;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.routing.status.ProblemJson;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;

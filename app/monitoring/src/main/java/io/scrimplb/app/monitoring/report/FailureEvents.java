@@ -1,14 +1,13 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.status.ClusterEvent;
-import io.scrimplb.app.routing.traffic.HighErrorRate;
-import io.scrimplb.app.routing.traffic.TrafficSample;
-import io.scrimplb.app.routing.traffic.TrafficStats;
-
+import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.monitoring.accesslog.RequestSampler;
 import io.scrimplb.app.monitoring.accesslog.SampledRequest;
+import io.scrimplb.app.routing.status.ClusterEvent;
+import io.scrimplb.app.routing.traffic.HighErrorRate;
 import io.scrimplb.app.routing.traffic.HighErrorRate.Rates;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.traffic.TrafficSample;
+import io.scrimplb.app.routing.traffic.TrafficStats;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;

@@ -1,12 +1,11 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.status.AdminStatus;
-import io.scrimplb.app.routing.status.ClusterEvent;
-
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.ClusterEvent;
 import java.time.Duration;
 import java.util.Set;
 import java.util.function.BooleanSupplier;

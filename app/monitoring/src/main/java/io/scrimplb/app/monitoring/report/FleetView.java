@@ -1,9 +1,5 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.status.AdminStatus;
-import io.scrimplb.app.routing.status.ProblemJson;
-import io.scrimplb.app.routing.traffic.TrafficStats;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -11,9 +7,12 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.ProblemJson;
+import io.scrimplb.app.routing.traffic.TrafficStats;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import java.lang.ref.WeakReference;

@@ -1,8 +1,5 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.status.AdminStatus;
-import io.scrimplb.app.routing.traffic.TrafficStats;
-
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -10,6 +7,8 @@ import io.scrimplb.app.routing.condition.HostLoadMeter;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.traffic.TrafficStats;
 import io.scrimplb.membership.HostLoad;
 import java.util.HashMap;
 import java.util.Map;

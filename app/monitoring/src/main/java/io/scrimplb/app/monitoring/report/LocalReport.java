@@ -1,9 +1,5 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.status.AdminStatus;
-import io.scrimplb.app.routing.traffic.TrafficSample;
-import io.scrimplb.app.routing.traffic.TrafficStats;
-
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -13,22 +9,18 @@ import io.scrimplb.app.core.metrics.ProcessMetrics;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.accesslog.RequestSampler;
 import io.scrimplb.app.monitoring.accesslog.SampledRequest;
-import io.scrimplb.app.routing.status.SeedStatus;
 import io.scrimplb.app.routing.EndpointProblems;
-import io.scrimplb.app.routing.status.SeedStatus;
 import io.scrimplb.app.routing.control.ListenerStatus;
-import io.scrimplb.app.routing.status.SeedStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
-import io.scrimplb.app.routing.status.SeedStatus;
 import io.scrimplb.app.routing.registry.EndpointLabels;
-import io.scrimplb.app.routing.status.SeedStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
-import io.scrimplb.app.routing.status.SeedStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.app.routing.status.SeedStatus;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
-import io.scrimplb.app.routing.status.SeedStatus;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.SeedStatus;
+import io.scrimplb.app.routing.traffic.TrafficSample;
+import io.scrimplb.app.routing.traffic.TrafficStats;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import java.lang.management.ManagementFactory;

@@ -1,8 +1,5 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.status.AdminStatus;
-import io.scrimplb.app.routing.status.ClusterEvent;
-
 import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
@@ -11,6 +8,8 @@ import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.MemberStatus.Condition;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.monitoring.report;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.proxy.telemetry.EndpointFact;

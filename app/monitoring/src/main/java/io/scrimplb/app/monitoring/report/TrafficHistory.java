@@ -1,11 +1,10 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.traffic.TrafficSample;
-import io.scrimplb.app.routing.traffic.TrafficStats;
-
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.routing.traffic.TrafficSample;
+import io.scrimplb.app.routing.traffic.TrafficStats;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import java.io.IOException;

@@ -1,9 +1,8 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.status.AdminStatus;
-
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.io.IOException;

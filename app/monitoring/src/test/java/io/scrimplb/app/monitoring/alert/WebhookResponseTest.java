@@ -3,8 +3,8 @@ package io.scrimplb.app.monitoring.alert;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
-import io.scrimplb.app.monitoring.alert.AlertConfig.Format;
-import io.scrimplb.app.monitoring.alert.AlertConfig.Webhook;
+import io.scrimplb.app.monitoring.config.AlertConfig.Format;
+import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,13 +1,12 @@
 package io.scrimplb.app.monitoring.metrics;
 
-import io.scrimplb.app.routing.balancer.ClusterMetrics;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.certificates.CertificateSource;
 import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.metrics.AppMetrics;
 import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.routing.balancer.ClusterMetrics;
 import io.scrimplb.app.routing.registry.MemberEvent;
 import io.scrimplb.membership.MembershipStats;
 import io.scrimplb.membership.Role;

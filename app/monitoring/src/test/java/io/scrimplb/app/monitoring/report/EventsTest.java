@@ -1,7 +1,5 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.status.ClusterEvent;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,6 +10,7 @@ import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.testing.TestClock;
 import java.time.Clock;
 import java.time.Duration;

@@ -1,17 +1,16 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.status.AdminStatus;
-
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.monitoring.accesslog.RequestLogs;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;

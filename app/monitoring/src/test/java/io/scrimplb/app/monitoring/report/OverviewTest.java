@@ -1,24 +1,23 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.status.ClusterEvent;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.monitoring.api.FleetResources;
-import io.scrimplb.app.monitoring.api.HistoryResources;
-import io.scrimplb.app.model.application.AuthSpec;
-import io.scrimplb.app.core.config.ConsoleConfig;
-import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Caller;
 import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.monitoring.api.FleetResources;
+import io.scrimplb.app.monitoring.api.HistoryResources;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.Condition;

@@ -1,7 +1,5 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.status.ClusterEvent;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -12,6 +10,7 @@ import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,13 +1,12 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.status.AdminStatus;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
+import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.testing.TestClock;

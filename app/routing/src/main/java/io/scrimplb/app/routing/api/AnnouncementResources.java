@@ -1,24 +1,23 @@
 package io.scrimplb.app.routing.api;
 
-import io.scrimplb.app.core.api.Confirmation;
-import io.scrimplb.app.core.api.ReplicatedReply;
-
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.api.Confirmation;
+import io.scrimplb.app.core.api.ReplicatedReply;
 import io.scrimplb.app.core.config.AnnouncedApplication;
-import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.core.config.ConfigException;
+import io.scrimplb.app.core.peers.Replication;
+import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
-import io.scrimplb.app.core.admin.Access;
-import io.scrimplb.app.core.admin.AdminRequest;
-import io.scrimplb.app.core.admin.Reply;
-import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.lease.LeaseException;
 import io.scrimplb.app.routing.lease.LeaseRequest;

@@ -1,11 +1,11 @@
 package io.scrimplb.app.routing.api;
 
-import io.scrimplb.app.model.schema.Suggestion;
 import io.scrimplb.app.core.config.TimeLimitedReader;
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.schema.Suggestion;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.proxy.explain.Explanation;
 import io.scrimplb.proxy.explain.HypotheticalRequest;
 import java.io.IOException;

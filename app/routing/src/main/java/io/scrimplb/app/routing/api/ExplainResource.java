@@ -1,11 +1,11 @@
 package io.scrimplb.app.routing.api;
 
-import io.scrimplb.app.model.schema.BadValueException;
-import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.proxy.explain.Explanation;
 import io.scrimplb.proxy.explain.HypotheticalRequest;

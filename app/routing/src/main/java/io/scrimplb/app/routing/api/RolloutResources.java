@@ -1,13 +1,12 @@
 package io.scrimplb.app.routing.api;
 
-import io.scrimplb.app.core.api.ReplicatedReply;
-
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.api.ReplicatedReply;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.app.routing.rollout.service.RolloutService;

@@ -2,15 +2,15 @@ package io.scrimplb.app.routing.api;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.admin.AdminSources;
-import io.scrimplb.app.routing.status.AdminStatus;
-import io.scrimplb.app.routing.status.ProblemJson;
+import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.ProblemJson;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;

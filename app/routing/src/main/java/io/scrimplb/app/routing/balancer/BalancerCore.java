@@ -1,28 +1,18 @@
 package io.scrimplb.app.routing.balancer;
 
-import io.scrimplb.app.core.feature.FeatureOrder;
-import io.scrimplb.app.routing.local.server.DirectoryServers;
-import io.scrimplb.app.routing.status.ClusterEvent;
-import io.scrimplb.proxy.spec.ProxySpec;
-import io.scrimplb.proxy.spec.SpecProblem;
-import io.scrimplb.proxy.telemetry.AccessLog;
-import java.util.Objects;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
-import io.scrimplb.app.routing.api.AnnouncementResources;
+import io.scrimplb.app.core.admin.AdminPorts;
+import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.core.api.ConfigResources;
 import io.scrimplb.app.core.api.CredentialResources;
-import io.scrimplb.app.routing.api.EffectiveConfigResources;
-import io.scrimplb.app.routing.api.ExplainResource;
 import io.scrimplb.app.core.api.LogLevel;
 import io.scrimplb.app.core.api.ProcessResources;
 import io.scrimplb.app.core.api.ReloadResource;
-import io.scrimplb.app.routing.api.RolloutResources;
-import io.scrimplb.app.routing.api.StatusJson;
 import io.scrimplb.app.core.certificates.CertificateFileWatcher;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.certificates.MissingCertificates;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.cluster.ClusterSetup;
+import io.scrimplb.app.core.cluster.CredentialRenewal;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Reload;
@@ -30,63 +20,62 @@ import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.feature.AdminAddress;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.feature.FeatureOrder;
 import io.scrimplb.app.core.feature.Features;
-import io.scrimplb.app.core.admin.AdminPorts;
-import io.scrimplb.app.core.admin.AdminSources;
-import io.scrimplb.app.core.cluster.ClusterIdentity;
-import io.scrimplb.app.core.cluster.ClusterSetup;
-import io.scrimplb.app.core.cluster.CredentialRenewal;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.peers.HybridClock;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.jvm.MemoryPlan;
 import io.scrimplb.app.core.process.state.ClusterMark;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.app.routing.AwayBackends;
-import io.scrimplb.app.routing.ClosedPathService;
-import io.scrimplb.app.routing.PlacementAnswers;
-import io.scrimplb.app.routing.SavedBackends;
-import io.scrimplb.app.routing.condition.MemberConditions;
-import io.scrimplb.app.routing.control.ControlLoop;
-import io.scrimplb.app.routing.health.SharedHealthChecks;
-import io.scrimplb.app.routing.lease.LeaseService;
-import io.scrimplb.app.routing.lease.SavedLeases;
-import io.scrimplb.app.routing.registry.Registry;
-import io.scrimplb.app.routing.registry.TunnelLabels;
-import io.scrimplb.app.routing.rollout.service.RolloutService;
-import io.scrimplb.app.routing.rollout.service.SavedRollouts;
-import io.scrimplb.app.routing.rollout.service.VersionMeter;
-import io.scrimplb.app.routing.tunnel.TunnelledBackends;
 import io.scrimplb.app.core.store.ConfigStore;
 import io.scrimplb.app.core.store.credentials.AccessControl;
 import io.scrimplb.app.core.store.credentials.CredentialProblems;
 import io.scrimplb.app.core.store.credentials.CredentialStore;
 import io.scrimplb.app.core.store.credentials.TenantDomains;
 import io.scrimplb.app.core.store.embedded.EmbeddedStore;
+import io.scrimplb.app.routing.AwayBackends;
+import io.scrimplb.app.routing.ClosedPathService;
+import io.scrimplb.app.routing.PlacementAnswers;
+import io.scrimplb.app.routing.SavedBackends;
+import io.scrimplb.app.routing.api.AnnouncementResources;
+import io.scrimplb.app.routing.api.EffectiveConfigResources;
+import io.scrimplb.app.routing.api.ExplainResource;
+import io.scrimplb.app.routing.api.RolloutResources;
+import io.scrimplb.app.routing.api.StatusJson;
+import io.scrimplb.app.routing.condition.MemberConditions;
+import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.app.routing.health.SharedHealthChecks;
+import io.scrimplb.app.routing.lease.LeaseService;
+import io.scrimplb.app.routing.lease.SavedLeases;
+import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.app.routing.local.server.DirectoryServers;
+import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.app.routing.registry.TunnelLabels;
+import io.scrimplb.app.routing.rollout.service.RolloutService;
+import io.scrimplb.app.routing.rollout.service.SavedRollouts;
+import io.scrimplb.app.routing.rollout.service.VersionMeter;
+import io.scrimplb.app.routing.status.ClusterEvent;
+import io.scrimplb.app.routing.tunnel.TunnelledBackends;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.ProxyEngine;
-import io.scrimplb.proxy.ProxyOptions;
-import java.net.InetSocketAddress;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.SpecProblem;
+import io.scrimplb.proxy.telemetry.AccessLog;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What every load balancer has, whichever feature modules the program contains: the cluster, the configuration, the routing and the admin
@@ -192,7 +181,17 @@ public final class BalancerCore {
         var gate = new ClientGate(proxy::accept, proxy::expireRoutesAt, Worker.named("gate"), System::nanoTime);
         var uncovered = new MissingCertificates(certificates, this::ordersCertificates, clock);
         var updater = new ProxyUpdater(
-                proxy, this::applySpec, extensions, metrics, conditions, uncovered, savedBackends, cluster, gate, labels, listen.open());
+                proxy,
+                this::applySpec,
+                extensions,
+                metrics,
+                conditions,
+                uncovered,
+                savedBackends,
+                cluster,
+                gate,
+                labels,
+                listen.open());
         this.control = new ControlLoop(registry, updater, ControlLoop.Timing.defaults(), clock);
         conditions.useRollouts(() -> control.status().registry().applications());
         this.local = new LocalApplications(proxy::hasDialled, true, Optional.of(state.path()), directories);
@@ -258,7 +257,17 @@ public final class BalancerCore {
 
         // The peers and the readiness have to get a view before the routing, which gets it through the tunnels.
         opening.last(stateFiles, cluster, credentials, access, config, readiness, local, tunnels);
-        opening.last(conditions, healthChecks, leases, away, closed, rollouts, placements, routing, status, credentialProblems);
+        opening.last(
+                conditions,
+                healthChecks,
+                leases,
+                away,
+                closed,
+                rollouts,
+                placements,
+                routing,
+                status,
+                credentialProblems);
         opening.last(Feature.onOpen(to -> {
             to.addResources(CredentialResources.of(access));
             revocations.begin(registry);
@@ -273,13 +282,16 @@ public final class BalancerCore {
         // The routing opens the ports for clients, with what the others have read.
         starting.last(routing, Feature.onStart(cluster::publish), readiness);
 
-        // New clients go elsewhere, while the routes still follow the cluster. The routes freeze before the cluster is left, or its backends
-        // would seem to be gone. When the tunnels end, the cluster port is closed, so the backends look for the next process.
+        // New clients go elsewhere, while the routes still follow the cluster. The routes freeze before the cluster is
+        // left, or its backends
+        // would seem to be gone. When the tunnels end, the cluster port is closed, so the backends look for the next
+        // process.
         leaving.last(readiness, Features.OTHERS, cluster, tunnels);
 
         // The state files close after everything that may still write.
         stopping.last(readiness, Features.OTHERS, cluster, tunnels, admin, stateFiles);
-        stopping.last(Feature.onClose(proxy.handover()::closeUnused), proxyShutdown, local, Feature.onClose(metrics::close));
+        stopping.last(
+                Feature.onClose(proxy.handover()::closeUnused), proxyShutdown, local, Feature.onClose(metrics::close));
     }
 
     /** The common resources of the admin API, and the problems of parts that are not features. */
@@ -344,7 +356,10 @@ public final class BalancerCore {
 
     /** The feature of a type, which may be an interface that another module implements. Complete only after {@link #assemble}. */
     public <T> Optional<T> find(Class<T> type) {
-        return opening.toList().stream().filter(type::isInstance).map(type::cast).findFirst();
+        return opening.toList().stream()
+                .filter(type::isInstance)
+                .map(type::cast)
+                .findFirst();
     }
 
     /** Reports an event for the event log. */

@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing.balancer;
 
 import io.scrimplb.app.core.config.LoadedConfig;
-import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.app.core.store.Configuration;
+import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;

@@ -1,11 +1,5 @@
 package io.scrimplb.app.routing.balancer;
 
-import io.scrimplb.app.routing.status.SeedStatus;
-
-import io.scrimplb.app.core.config.ClusterConfig;
-import io.scrimplb.app.core.config.LoadedConfig;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.cluster.BrokenLinks;
 import io.scrimplb.app.core.cluster.ClusterAddress;
 import io.scrimplb.app.core.cluster.ClusterIdentity;
@@ -13,12 +7,17 @@ import io.scrimplb.app.core.cluster.ClusterSetup;
 import io.scrimplb.app.core.cluster.CredentialRenewal;
 import io.scrimplb.app.core.cluster.KnownSeeds;
 import io.scrimplb.app.core.cluster.MovingMembership;
+import io.scrimplb.app.core.config.ClusterConfig;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.status.SeedStatus;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;

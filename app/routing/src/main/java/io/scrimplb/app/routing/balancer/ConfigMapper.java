@@ -1,10 +1,9 @@
 package io.scrimplb.app.routing.balancer;
 
-import io.scrimplb.app.core.config.RoutingHints;
-import java.util.Optional;
 import io.scrimplb.app.core.certificates.CertificateFile;
 import io.scrimplb.app.core.config.ConsoleConfig;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.routing.registry.ApplicationNames;
@@ -16,6 +15,7 @@ import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 

@@ -1,18 +1,18 @@
 package io.scrimplb.app.routing.balancer;
 
-import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.StaticBackendConfig;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.store.StoreException;
+import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.routing.control.ChangeEffects;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.routing.registry.StaticApplication;
-import io.scrimplb.app.core.store.StoreException;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import java.net.URI;
 import java.util.HashSet;

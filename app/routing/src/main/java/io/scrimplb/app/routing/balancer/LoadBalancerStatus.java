@@ -1,22 +1,20 @@
 package io.scrimplb.app.routing.balancer;
 
-import java.util.function.BooleanSupplier;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.routing.status.AdminStatus;
-import io.scrimplb.app.routing.traffic.HighErrorRate;
-import io.scrimplb.app.routing.problems.ProblemMonitor;
-import io.scrimplb.app.routing.problems.ReportedProblems;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Version;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.control.ControlStatus;
 import io.scrimplb.app.routing.control.ListenerStatus;
+import io.scrimplb.app.routing.problems.ProblemMonitor;
+import io.scrimplb.app.routing.problems.ReportedProblems;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
-import io.scrimplb.membership.Announcement;
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.traffic.HighErrorRate;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
@@ -27,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -83,9 +82,7 @@ public final class LoadBalancerStatus implements Feature {
     }
 
     private boolean usesDefaultPort() {
-        return reported.usesDefaultPort()
-                || config.usesDefaultPort()
-                || ownUsesDefaultPort.getAsBoolean();
+        return reported.usesDefaultPort() || config.usesDefaultPort() || ownUsesDefaultPort.getAsBoolean();
     }
 
     /** One at a time, so that the list of problems never goes back to an earlier state. */

@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.balancer;
 
-import java.util.function.Function;
 import io.scrimplb.app.core.certificates.MissingCertificates;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.jvm.MemoryPlan;
@@ -19,8 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Function;
 
 /**
  * Passes the results of the control loop on to the proxy and to everything else that depends on them.

@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing.balancer;
 
-import io.scrimplb.app.core.config.LoadedConfig;
-import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.cluster.AdvertisedAddress;
 import io.scrimplb.app.core.cluster.ClusterAddress;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.metrics.AppMetrics;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.StartException;

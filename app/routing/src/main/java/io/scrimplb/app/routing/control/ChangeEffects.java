@@ -1,19 +1,19 @@
 package io.scrimplb.app.routing.control;
 
 import io.scrimplb.app.core.config.ApplicationDefaults;
-import io.scrimplb.app.model.application.ApplicationOwner;
 import io.scrimplb.app.core.config.ApplicationSettings;
-import io.scrimplb.app.model.application.Effects;
-import io.scrimplb.app.model.application.EndpointOverride;
-import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.core.config.LoginMisfit;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfig.ApplicationOverride;
 import io.scrimplb.app.core.config.StaticBackendConfig;
+import io.scrimplb.app.core.process.Difference;
+import io.scrimplb.app.model.application.ApplicationOwner;
+import io.scrimplb.app.model.application.Effects;
+import io.scrimplb.app.model.application.EndpointOverride;
+import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.model.schema.ValueOrigin;
-import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.routing.registry.ApplicationNames;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointLabels;

@@ -1,12 +1,12 @@
 package io.scrimplb.app.routing.lease;
 
-import io.scrimplb.app.model.application.ApplicationVersion;
-import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.control.ControlStatus;
 import io.scrimplb.app.routing.registry.LeasedApplication;

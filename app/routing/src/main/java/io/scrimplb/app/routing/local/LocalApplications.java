@@ -1,10 +1,10 @@
 package io.scrimplb.app.routing.local;
 
-import io.scrimplb.app.routing.local.server.DirectoryServers;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.local.server.DirectoryServers;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -41,11 +41,12 @@ public final class LocalApplications implements Feature {
      * @param onlyLoopback whether no other machine has to connect
      * @param state the directory for temporary files; empty for that of the system
      */
-    public LocalApplications(Admission admission, boolean onlyLoopback, Optional<Path> state, DirectoryServers.Provider directories) {
+    public LocalApplications(
+            Admission admission, boolean onlyLoopback, Optional<Path> state, DirectoryServers.Provider directories) {
         this.admission = admission;
         this.onlyLoopback = onlyLoopback;
         this.state = state;
- this.directories = directories;
+        this.directories = directories;
     }
 
     @Override

@@ -1,21 +1,20 @@
 package io.scrimplb.app.routing.local;
 
-import io.scrimplb.app.routing.local.server.DirectoryServers;
 import io.netty.channel.EventLoop;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Future;
 import io.scrimplb.app.core.config.LocalTarget;
-import io.scrimplb.app.routing.local.LocalApplications.Served;
-import io.scrimplb.app.routing.local.server.LocalServer;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.local.LocalApplications.Served;
+import io.scrimplb.app.routing.local.server.DirectoryServers;
+import io.scrimplb.app.routing.local.server.LocalServer;
 import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.FailFastLoops;
 import io.scrimplb.proxy.transport.SocketApi;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing.problems;
 
-import io.scrimplb.app.routing.problems.EndpointFindings.Judged;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.problems.EndpointFindings.Judged;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.proxy.telemetry.EndpointFact;

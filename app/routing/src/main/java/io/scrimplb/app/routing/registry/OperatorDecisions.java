@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.model.application.EndpointOverride;
 import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.model.application.EndpointOverride;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.MaintenanceSpec;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.ApplicationSettings;
-import io.scrimplb.app.model.application.PlainHttp;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.application.PlainHttp;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.PassthroughSpec;

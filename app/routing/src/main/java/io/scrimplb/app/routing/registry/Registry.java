@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.certificates.TlsMaterial;
-import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.core.config.ConsoleConfig;
-import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.core.process.Difference;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.routing.registry.RouteLookup.Target;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;

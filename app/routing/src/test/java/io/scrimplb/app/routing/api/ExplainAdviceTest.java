@@ -2,10 +2,10 @@ package io.scrimplb.app.routing.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.proxy.explain.Explanation;
 import io.scrimplb.proxy.explain.Explanation.Fate;
 import io.scrimplb.proxy.explain.HypotheticalRequest;

@@ -1,23 +1,23 @@
 package io.scrimplb.app.routing.balancer;
 
-import io.scrimplb.app.core.config.ConfigSchema;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.core.certificates.CertificateFileWatcher;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.config.ConfigLoader;
+import io.scrimplb.app.core.config.ConfigSchema;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.Overrides;
-import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.routing.control.ControlLoop;
-import io.scrimplb.app.routing.control.ControlOutput;
-import io.scrimplb.app.routing.registry.Registry;
-import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.app.routing.control.ControlOutput;
+import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.filter.BodyLimitFilter;
 import io.scrimplb.proxy.spec.AllowSpec;
@@ -87,8 +87,8 @@ final class ActiveConfigTest {
                 control,
                 certificateFiles,
                 new LocalApplications((from, to) -> false, true, Optional.empty(), state -> (name, directory, held) -> {
- throw new AssertionError("no directory is served");
-}),
+                    throw new AssertionError("no directory is served");
+                }),
                 () -> Set.of());
         control.start(config.policy(), config.staticApplications(), List.of(), List.of(), TestCluster.NO_CERTIFICATES);
     }

@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing.balancer;
 
-import io.scrimplb.app.core.config.ConfigSchema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.config.ConfigLoader;
+import io.scrimplb.app.core.config.ConfigSchema;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.Overrides;

@@ -1,10 +1,10 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.core.config.ConfigSchema;
 import static io.scrimplb.app.routing.registry.TestCluster.application;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.config.ConfigLoader;
+import io.scrimplb.app.core.config.ConfigSchema;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
@@ -79,7 +79,8 @@ final class RegistrySettingsTest {
 
     @Test
     void anApplicationThatRepeatsTheDefaultPolicyGetsItWithItsParameters() throws Exception {
-        LoadedConfig config = new ConfigLoader(new ConfigSchema(List.of()), Map.of("SCRIMP_LOAD_BALANCER_CONFIG_STICKY", "true"), List.of())
+        LoadedConfig config = new ConfigLoader(
+                        new ConfigSchema(List.of()), Map.of("SCRIMP_LOAD_BALANCER_CONFIG_STICKY", "true"), List.of())
                 .load(new LoadRequest(Optional.empty(), Optional.of(Role.LOAD_BALANCER), Overrides.NONE));
         cluster.registry.policy(TestCluster.policy(new ClaimPolicy(
                 TestCluster.LISTEN_PORTS,

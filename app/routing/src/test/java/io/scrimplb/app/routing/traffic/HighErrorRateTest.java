@@ -2,10 +2,10 @@ package io.scrimplb.app.routing.traffic;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.routing.traffic.HighErrorRate.Rates;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.traffic.HighErrorRate.Rates;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.time.Instant;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.access.auth.oidc;
 
-import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.proxy.http.MessageExcerpt;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.seed.io.Backoff;

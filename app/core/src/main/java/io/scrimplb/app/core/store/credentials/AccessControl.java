@@ -1,16 +1,15 @@
 package io.scrimplb.app.core.store.credentials;
 
-
-import io.scrimplb.app.core.config.ClusterConfig;
-import io.scrimplb.app.core.config.ConsoleConfig;
-import io.scrimplb.app.core.config.TokenFlags;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.ApiToken;
 import io.scrimplb.app.core.admin.ApiTokenKey;
 import io.scrimplb.app.core.admin.ApiTokens;
 import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.config.ClusterConfig;
+import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.core.config.TokenFlags;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.Problem;

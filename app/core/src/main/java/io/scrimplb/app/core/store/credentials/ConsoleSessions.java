@@ -1,9 +1,9 @@
 package io.scrimplb.app.core.store.credentials;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
-import io.scrimplb.app.core.config.ConsoleConfig;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.ApiToken;
+import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.app.core.config.ConsoleConfig;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.store.credentials.AccessControl.RefusedException;
 import io.scrimplb.app.core.store.credentials.CredentialTable.Change;

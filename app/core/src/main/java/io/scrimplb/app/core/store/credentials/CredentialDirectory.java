@@ -1,11 +1,11 @@
 package io.scrimplb.app.core.store.credentials;
 
-import io.scrimplb.app.core.config.ConsoleConfig;
-import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.cluster.Enrollment;
+import io.scrimplb.app.core.config.ConsoleConfig;
 import io.scrimplb.app.core.store.credentials.AccessControl.RefusedException;
 import io.scrimplb.app.core.store.credentials.IssuedCredential.Kind;
+import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.CredentialRef;

@@ -1,6 +1,5 @@
 package io.scrimplb.app.core.store.credentials;
 
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.ConsoleConfig;

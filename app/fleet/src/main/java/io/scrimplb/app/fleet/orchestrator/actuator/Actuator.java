@@ -1,7 +1,7 @@
 package io.scrimplb.app.fleet.orchestrator.actuator;
 
-import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.core.dnsprovider.JsonApi;
+import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package io.scrimplb.app.fleet.orchestrator.actuator;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.core.dnsprovider.JsonApi;
+import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import java.io.IOException;
 
 /** Servers, by the Cloud API v1 of Hetzner (docs.hetzner.cloud, "Servers"). */

@@ -2,9 +2,9 @@ package io.scrimplb.app.fleet.orchestrator.context;
 
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.routing.status.ClusterEvent;
-import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.Role;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.fleet.orchestrator.scaling.PrimaryLedgerStore.Saved;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.fleet.orchestrator.scaling.PrimaryLedgerStore.Saved;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
 import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;

@@ -1,10 +1,10 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Metric;
-import io.scrimplb.app.routing.traffic.TrafficLoad;
 import io.scrimplb.app.fleet.orchestrator.actuator.MachineOrder;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
 import io.scrimplb.app.routing.condition.HostLoadMeter;
+import io.scrimplb.app.routing.traffic.TrafficLoad;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import io.scrimplb.app.core.metrics.Metrics.Descriptor;
 import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.metrics.Metrics.Descriptor;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -51,10 +51,7 @@ public record OrchestratorFigures(
         metrics.gauges(MACHINES_WANTED, "group", () -> source.get().byGroup(Machines::wanted));
         metrics.gauges(MACHINES_PRESENT, "group", () -> source.get().byGroup(Machines::present));
         DECISIONS.forEach(kind -> metrics.counter(
-                ORCHESTRATOR_DECISIONS,
-                () -> source.get().decisions().getOrDefault(kind, 0L),
-                "event",
-                kind));
+                ORCHESTRATOR_DECISIONS, () -> source.get().decisions().getOrDefault(kind, 0L), "event", kind));
     }
 
     private Map<String, Integer> byGroup(Function<Machines, Integer> count) {

@@ -2,11 +2,11 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.Machine;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
-import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.seed.io.JsonTrees;

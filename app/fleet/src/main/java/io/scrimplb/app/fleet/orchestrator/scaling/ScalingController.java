@@ -1,9 +1,9 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
-import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.Machine;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
+import io.scrimplb.app.routing.status.ClusterEvent;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

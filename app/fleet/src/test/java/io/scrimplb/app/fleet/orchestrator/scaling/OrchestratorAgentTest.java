@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Rosters;
-import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
 import io.scrimplb.app.routing.condition.MemberConditions;
+import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;

@@ -1,18 +1,18 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import io.scrimplb.app.core.config.ConfigSchema;
-import io.scrimplb.app.fleet.FleetModule;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.config.ConfigLoader;
+import io.scrimplb.app.core.config.ConfigSchema;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Rosters;
-import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.fleet.FleetModule;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
 import io.scrimplb.app.routing.condition.MemberConditions;
+import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;

@@ -1,14 +1,14 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import io.scrimplb.app.fleet.config.OrchestratorConfig;
-import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
-import io.scrimplb.app.fleet.config.OrchestratorConfig.Rule;
-import io.scrimplb.app.fleet.config.OrchestratorConfig.Timing;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.peers.Topic;
 import io.scrimplb.app.core.process.ManualWorker;
+import io.scrimplb.app.fleet.config.OrchestratorConfig;
+import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
+import io.scrimplb.app.fleet.config.OrchestratorConfig.Rule;
+import io.scrimplb.app.fleet.config.OrchestratorConfig.Timing;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import java.io.IOException;

@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.rollout.service;
 
-import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Replication;
@@ -8,6 +7,7 @@ import io.scrimplb.app.core.peers.SimulatedFleet;
 import io.scrimplb.app.core.peers.SimulatedFleet.Host;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.ClusterMark;
+import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.routing.AwayBackends;
 import io.scrimplb.app.routing.SavedBackends;
 import io.scrimplb.app.routing.registry.Registry;

@@ -1,14 +1,13 @@
-package io.scrimplb.app.monitoring.accesslog;
+package io.scrimplb.app.monitoring.config;
 
 import io.scrimplb.app.core.config.ConfigSection;
-
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
 import java.nio.file.Path;
 import java.util.Optional;
-import io.scrimplb.app.model.schema.ValueType.ObjectType;
-import io.scrimplb.app.model.schema.ValueType.ScalarType;
 
 /** The keys of {@code access-log}. */
 public final class AccessLogSchema implements ConfigSection {
@@ -41,6 +40,9 @@ public final class AccessLogSchema implements ConfigSection {
     public AccessLogConfig toConfig(Values values, Values root) {
         AccessLogConfig.Format usual = values.has(TARGET) ? AccessLogConfig.Format.JSON : AccessLogConfig.Format.OFF;
         return new AccessLogConfig(
-                values.find(FORMAT).orElse(usual), values.need(TARGET), values.find(MAX_SIZE).orElse(0L), values.need(KEEP));
+                values.find(FORMAT).orElse(usual),
+                values.need(TARGET),
+                values.find(MAX_SIZE).orElse(0L),
+                values.need(KEEP));
     }
 }

@@ -1,4 +1,4 @@
-package io.scrimplb.app;
+package io.scrimplb.app.core.process;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -12,7 +12,7 @@ import java.util.UUID;
  * -Dscrimp.write-recordings}, writes the file instead. A line that begins with {@link #HEADING} starts a case.
  */
 public final class Recording {
-    public static final Path DIRECTORY = Path.of("src/test/resources/recordings");
+    public static final Path DIRECTORY = Path.of("main/src/test/resources/recordings");
     public static final String HEADING = "=== ";
 
     private static final int MAX_SHOWN_LINES = 60;

@@ -1,4 +1,4 @@
-package io.scrimplb.app.monitoring.accesslog;
+package io.scrimplb.app.monitoring.config;
 
 import java.nio.file.Path;
 import java.util.Optional;

@@ -1,4 +1,4 @@
-package io.scrimplb.app.monitoring.alert;
+package io.scrimplb.app.monitoring.config;
 
 import java.net.URI;
 import java.time.Duration;

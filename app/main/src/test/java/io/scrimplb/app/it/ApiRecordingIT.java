@@ -3,7 +3,7 @@ package io.scrimplb.app.it;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.Recording;
+import io.scrimplb.app.core.process.Recording;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;

@@ -1,4 +1,6 @@
-package io.scrimplb.app.core.dnsprovider;
+package io.scrimplb.app.routing.balancer;
+
+import io.scrimplb.app.core.dnsprovider.TxtStore;
 
 /** The name servers that the load balancers of this cluster run themselves. A feature of the load balancer implements it. */
 public interface OwnNameServers {

@@ -1,4 +1,4 @@
-package io.scrimplb.app.access.abuse;
+package io.scrimplb.app.access.config;
 
 import io.scrimplb.membership.AddressRange;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.Recording;
+import io.scrimplb.app.core.process.Recording;
 import io.scrimplb.app.routing.registry.RecordedCluster.Definition;
 import java.io.IOException;
 import java.time.Duration;

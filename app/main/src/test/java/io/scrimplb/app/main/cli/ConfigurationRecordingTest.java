@@ -1,8 +1,8 @@
-package io.scrimplb.app.cli;
+package io.scrimplb.app.main.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.scrimplb.app.Recording;
+import io.scrimplb.app.core.process.Recording;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
