@@ -9,7 +9,7 @@ import io.scrimplb.app.files.FilesModule;
 import io.scrimplb.app.fleet.FleetModule;
 import io.scrimplb.app.monitoring.MonitoringModule;
 import io.scrimplb.app.routing.balancer.FeatureModule;
-import io.scrimplb.app.routing.local.server.DirectoryServers;
+import io.scrimplb.app.routing.local.DirectoryServers;
 import java.util.ArrayList;
 import java.util.List;
 

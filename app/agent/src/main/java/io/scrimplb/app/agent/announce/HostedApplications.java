@@ -10,7 +10,7 @@ import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.routing.condition.DrainControl;
 import io.scrimplb.app.routing.local.LoadBalancerAddresses;
 import io.scrimplb.app.routing.local.LocalApplications;
-import io.scrimplb.app.routing.local.server.DirectoryServers;
+import io.scrimplb.app.routing.local.DirectoryServers;
 import io.scrimplb.app.routing.tunnel.ApplicationAddresses;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.MembershipEvents;

@@ -20,6 +20,9 @@ import org.slf4j.LoggerFactory;
  */
 public record CommandContext(
         RoleRunner roles, ConfigLoader loader, PrintWriter out, PrintWriter err, BooleanSupplier interactive) {
+    /** The log shows only the last word. The prefix makes the level of {@code io.scrimplb} apply. */
+    private static final String LOGGER = "io.scrimplb.app.Main";
+
     /** Prints a hint on standard error if a person reads the output. */
     public void hint(String text) {
         if (interactive.getAsBoolean()) {
@@ -49,7 +52,7 @@ public record CommandContext(
 
     /** Logs the warnings about the configuration. */
     public void logWarnings(LoadedConfig config) {
-        config.skipped().forEach(problem -> LoggerFactory.getLogger("Main").warn("{}", problem));
-        config.warnings().forEach(note -> LoggerFactory.getLogger("Main").warn(note));
+        config.skipped().forEach(problem -> LoggerFactory.getLogger(LOGGER).warn("{}", problem));
+        config.warnings().forEach(note -> LoggerFactory.getLogger(LOGGER).warn(note));
     }
 }

@@ -52,7 +52,7 @@ import io.scrimplb.app.routing.health.SharedHealthChecks;
 import io.scrimplb.app.routing.lease.LeaseService;
 import io.scrimplb.app.routing.lease.SavedLeases;
 import io.scrimplb.app.routing.local.LocalApplications;
-import io.scrimplb.app.routing.local.server.DirectoryServers;
+import io.scrimplb.app.routing.local.DirectoryServers;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.TunnelLabels;
 import io.scrimplb.app.routing.rollout.service.RolloutService;

@@ -4,7 +4,6 @@ import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.routing.local.server.DirectoryServers;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -7,7 +7,6 @@ import io.netty.util.concurrent.Future;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.routing.local.LocalApplications.Served;
-import io.scrimplb.app.routing.local.server.DirectoryServers;
 import io.scrimplb.app.routing.local.server.LocalServer;
 import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.transport.EventLoops;

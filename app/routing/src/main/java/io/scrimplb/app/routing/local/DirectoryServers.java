@@ -1,6 +1,7 @@
-package io.scrimplb.app.routing.local.server;
+package io.scrimplb.app.routing.local;
 
 import io.scrimplb.app.core.config.LocalTarget;
+import io.scrimplb.app.routing.local.server.LocalServer;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
