@@ -38,7 +38,7 @@ public final class AgentModule implements FeatureModule {
         var own = new OwnApplications(balancer);
         HostedApplications hosted = own.hosted();
         balancer.extend(own);
-        // They hear of an announcement after the registry has got it, and before it is answered.
+        // These features have to open after the one that passes announcements to the registry.
         for (Feature feature : hosted.features()) {
             balancer.opening().before(balancer.placements(), feature);
         }

@@ -1,4 +1,4 @@
-/** The sections of the configuration that belong to this module. */
+/** The section {@code auto-ban} of the configuration. */
 @NullMarked
 package io.scrimplb.app.access.config;
 

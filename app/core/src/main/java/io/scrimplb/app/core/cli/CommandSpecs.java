@@ -41,6 +41,7 @@ public final class CommandSpecs {
         return create(name, description, new Action(), footer);
     }
 
+    /** Sets the action of a command that was created without one, and returns the command. The action returns the exit code. */
     public static CommandSpec runs(CommandSpec spec, Callable<Integer> action) {
         ((Action) spec.userObject()).body = action;
         return spec;

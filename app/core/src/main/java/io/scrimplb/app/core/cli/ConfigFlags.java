@@ -38,6 +38,7 @@ public final class ConfigFlags {
         command.addOption(file);
     }
 
+    /** Adds {@code --join}, with this text for the help. */
     public ConfigFlags withJoin(String description) {
         join = OptionSpec.builder("--join")
                 .paramLabel("INVITATION|HOST[:PORT]")
@@ -50,6 +51,7 @@ public final class ConfigFlags {
         return this;
     }
 
+    /** Adds {@code --app}. */
     public ConfigFlags withApplications() {
         applications = OptionSpec.builder("--app")
                 .paramLabel(APPLICATION)
@@ -62,6 +64,7 @@ public final class ConfigFlags {
         return this;
     }
 
+    /** Adds {@code --acme}. */
     public ConfigFlags withAcme() {
         acme = CommandSpecs.text(
                 command,
@@ -72,10 +75,12 @@ public final class ConfigFlags {
         return this;
     }
 
+    /** Whether {@code --acme} was given. */
     public boolean hasAcme() {
         return value(acme).isPresent();
     }
 
+    /** Adds {@code --tunnel}. */
     public ConfigFlags withTunnel() {
         tunnel = OptionSpec.builder("--tunnel")
                 .paramLabel("MODE")
@@ -90,6 +95,7 @@ public final class ConfigFlags {
         return this;
     }
 
+    /** Adds {@code --docker}. */
     public ConfigFlags withDocker() {
         docker = OptionSpec.builder("--docker")
                 .paramLabel("LABELS")
@@ -126,6 +132,7 @@ public final class ConfigFlags {
         return this;
     }
 
+    /** The configuration file that the command line names, if any. */
     public Optional<Path> file() {
         return value(file);
     }

@@ -49,10 +49,17 @@ public final class ProcessApi {
                                 + ". 'scrimp doctor' looks for the reason")));
     }
 
+    /** Where the process is asked, for messages. */
     public String address() {
         return client.address();
     }
 
+    /**
+     * Reads a resource.
+     *
+     * @param target the path and the query, such as {@code /api/v1/status}
+     * @throws CommandFailure if the process refuses, does not answer, or does not have the resource
+     */
     public JsonNode get(String target) {
         return find(target)
                 .orElseThrow(() -> new CommandFailure(

@@ -16,6 +16,11 @@ public final class TextTable {
         this.titles = titles;
     }
 
+    /**
+     * Adds a row, and returns this table.
+     *
+     * @throws IllegalArgumentException unless there is one cell for each column
+     */
     public TextTable row(String... cells) {
         if (cells.length != titles.length) {
             throw new IllegalArgumentException(cells.length + " cells for " + titles.length + " columns");

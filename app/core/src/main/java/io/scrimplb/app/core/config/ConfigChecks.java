@@ -305,7 +305,11 @@ public final class ConfigChecks {
         }
     }
 
-    /** Without a secret, everybody who can reach the cluster port can join. */
+    /**
+     * Reports a public address for a cluster port that has no secret, because everybody who can reach the port could join.
+     *
+     * @param secured whether a cluster secret or a join token is configured
+     */
     public void checkBindAddress(Values values, Key<InetAddress> key, boolean secured) {
         if (secured) {
             return;

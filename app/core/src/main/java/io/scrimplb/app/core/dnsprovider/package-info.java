@@ -1,7 +1,8 @@
 /**
- * Keeps records at another name server. {@code RecordUpdater} decides when to write the addresses of the
- * load balancers. {@link io.scrimplb.app.core.dnsprovider.ChallengeDns} writes the records of ACME challenges. To add a provider, implement
- * {@link io.scrimplb.app.core.dnsprovider.ProviderStore}, and add it to {@code DnsProviderSchema}.
+ * Writes records at the name server of a DNS provider. Two feature modules use it: {@code fleet} for the addresses of the load balancers,
+ * and {@code acme} for the records of challenges, through {@link ChallengeDns}.
+ *
+ * <p>To add a provider, implement {@link ProviderStore}, and add it to {@code DnsProvider} and {@code DnsProviderSchema}.
  */
 @NullMarked
 package io.scrimplb.app.core.dnsprovider;

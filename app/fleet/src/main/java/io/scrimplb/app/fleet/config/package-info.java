@@ -1,4 +1,4 @@
-/** The sections of the configuration that belong to this module. */
+/** The sections {@code dns}, {@code virtual-ip}, {@code orchestrator}, {@code store} and {@code parents} of the configuration. */
 @NullMarked
 package io.scrimplb.app.fleet.config;
 

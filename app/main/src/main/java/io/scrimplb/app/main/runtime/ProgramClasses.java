@@ -75,7 +75,8 @@ final class ProgramClasses {
 
     private static List<String> unneeded(RunningRole role, ClassLoader loader) {
         // A process runs only one command.
-        List<String> packages = new ArrayList<>(List.of("io.scrimplb.app.main.cli", "io.scrimplb.app.core.cli", "io.scrimplb.app.fleet.cli"));
+        List<String> packages = new ArrayList<>(
+                List.of("io.scrimplb.app.main.cli", "io.scrimplb.app.core.cli", "io.scrimplb.app.fleet.cli"));
         if (role instanceof Backend) {
             packages.addAll(OF_LOAD_BALANCERS);
             if (FORWARDING.stream().allMatch(name -> loader.getDefinedPackage(name) == null)) {

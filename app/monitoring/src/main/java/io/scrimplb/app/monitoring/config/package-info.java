@@ -1,4 +1,4 @@
-/** The sections of the configuration that belong to this module. */
+/** The sections {@code access-log} and {@code alerts} of the configuration. */
 @NullMarked
 package io.scrimplb.app.monitoring.config;
 

@@ -51,8 +51,8 @@ import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.health.SharedHealthChecks;
 import io.scrimplb.app.routing.lease.LeaseService;
 import io.scrimplb.app.routing.lease.SavedLeases;
-import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.local.DirectoryServers;
+import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.TunnelLabels;
 import io.scrimplb.app.routing.rollout.service.RolloutService;
@@ -282,10 +282,9 @@ public final class BalancerCore {
         // The routing opens the ports for clients, with what the others have read.
         starting.last(routing, Feature.onStart(cluster::publish), readiness);
 
-        // New clients go elsewhere, while the routes still follow the cluster. The routes freeze before the cluster is
-        // left, or its backends
-        // would seem to be gone. When the tunnels end, the cluster port is closed, so the backends look for the next
-        // process.
+        // New clients go elsewhere, while the routes still follow the cluster.
+        // The routes freeze before the cluster is left, or its backends would seem to be gone.
+        // When the tunnels end, the cluster port is closed, so the backends look for the next process.
         leaving.last(readiness, Features.OTHERS, cluster, tunnels);
 
         // The state files close after everything that may still write.
@@ -317,6 +316,7 @@ public final class BalancerCore {
         opening.before(routing, features);
     }
 
+    /** Adds an extension, which is called after those of earlier modules. */
     public void extend(BalancerExtension extension) {
         extensions.add(extension);
     }
@@ -412,18 +412,22 @@ public final class BalancerCore {
         return peers;
     }
 
+    /** Which load balancers are away, what a majority is, and the time of the cluster. */
     public Roster roster() {
         return roster;
     }
 
+    /** The secret or token with which this load balancer proves itself. */
     public ClusterIdentity identity() {
         return identity;
     }
 
+    /** The connection to the cluster. It is joined when the features start. */
     public ClusterMembership cluster() {
         return cluster;
     }
 
+    /** Decides which members and API tokens are admitted. */
     public AccessControl access() {
         return access;
     }
@@ -445,18 +449,22 @@ public final class BalancerCore {
         return clock;
     }
 
+    /** The certificates that clients are shown, from all sources. */
     public CertificateRegistry certificates() {
         return certificates;
     }
 
+    /** The default address and ports for clients. */
     public ListenDefaults listen() {
         return listen;
     }
 
+    /** Readable names for the addresses of endpoints behind tunnels. */
     public TunnelLabels labels() {
         return labels;
     }
 
+    /** The configuration that is in force: the file, and the shared documents. */
     public ActiveConfig config() {
         return config;
     }
@@ -466,10 +474,12 @@ public final class BalancerCore {
         return registry;
     }
 
+    /** The control thread, through which every change of the registry goes. */
     public ControlLoop control() {
         return control;
     }
 
+    /** What members report about their applications, such as drains and holds. */
     public MemberConditions conditions() {
         return conditions;
     }
@@ -486,10 +496,12 @@ public final class BalancerCore {
         return admin;
     }
 
+    /** Creates the servers for applications that consist of a directory. */
     public DirectoryServers.Provider directories() {
         return directories;
     }
 
+    /** What the features register when they open. */
     public FeatureContext context() {
         return context;
     }
@@ -499,12 +511,12 @@ public final class BalancerCore {
         return routing;
     }
 
-    /** It has a place in all orders. */
+    /** The feature that decides whether clients may be sent here. It has a place in all four orders. */
     public Readiness readiness() {
         return readiness;
     }
 
-    /** The feature that answers announcements. It has a place in the order of opening. */
+    /** The feature that tells a member what has become of its application. It has a place in the order of opening. */
     public Feature placements() {
         return placements;
     }

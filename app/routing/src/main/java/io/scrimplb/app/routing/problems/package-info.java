@@ -3,7 +3,7 @@
  *
  * <p>{@link io.scrimplb.app.routing.problems.ProblemMonitor} joins what the features of this load balancer list, what members report of their
  * machines ({@link io.scrimplb.app.routing.problems.ReportedProblems}), and what follows from the state of endpoints and certificates. The
- * package {@code fleet} merges the lists of all load balancers.
+ * module {@code monitoring} merges the lists of all load balancers.
  */
 @NullMarked
 package io.scrimplb.app.routing.problems;

@@ -53,10 +53,12 @@ public record ClusterEvent(
         return new ClusterEvent(Severity.ERROR, kind, object, message);
     }
 
+    /** A copy that is marked as an event that a tenant's machine can cause at will. */
     public ClusterEvent causedByTenant() {
         return new ClusterEvent(severity, kind, object, message, revision, true);
     }
 
+    /** Adds the fields that the API shows to a JSON object. */
     public void writeTo(ObjectNode entry) {
         entry.put("severity", severity.name().toLowerCase(Locale.ROOT));
         entry.put("kind", kind);
