@@ -60,7 +60,8 @@ final class ConfigReference {
     }
 
     private void loadBalancer() {
-        List<Key<?>> keys = new ArrayList<>(keysOf(ScrimpSchema.LOAD_BALANCER_CONFIG));
+        List<Key<?>> keys = new ArrayList<>(
+                LoadBalancerSchema.with(ScrimpModules.schema().sections()).keys());
         keys.removeAll(LoadBalancerSchema.IGNORED);
         keys.removeIf(key -> SettingsSchema.DEFAULTS.contains(key) && !key.equals(SettingsSchema.FILTERS));
         table(
