@@ -169,13 +169,12 @@
         <groupId>com.google.jimfs</groupId>
         <artifactId>jimfs</artifactId>
         <version>${jimfs.version}</version>
-        <exclusions>
-          <!-- Selenium brings a newer one. -->
-          <exclusion>
-            <groupId>com.google.guava</groupId>
-            <artifactId>guava</artifactId>
-          </exclusion>
-        </exclusions>
+      </dependency>
+      <!-- For tests: Jimfs and Selenium ask for different versions. -->
+      <dependency>
+        <groupId>com.google.guava</groupId>
+        <artifactId>guava</artifactId>
+        <version>33.7.1-jre</version>
       </dependency>
       <dependency>
         <groupId>com.networknt</groupId>

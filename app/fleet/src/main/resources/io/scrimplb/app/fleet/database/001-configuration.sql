@@ -31,7 +31,7 @@ CREATE INDEX ON scrimp.changes (kind, name, number, serial);
 CREATE TABLE scrimp.write_lock (writes bigint NOT NULL);
 INSERT INTO scrimp.write_lock VALUES (0);
 
--- One value of a revision for its id, as io.scrimplb.app.core.store.Revision writes it.
+-- One value of a revision for its id, as io.scrimplb.app.store.Revision writes it.
 CREATE FUNCTION scrimp.id_part(value text) RETURNS bytea LANGUAGE sql STABLE AS $$
     SELECT int4send(length(convert_to(value, 'UTF8'))) || convert_to(value, 'UTF8')
 $$;
