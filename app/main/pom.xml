@@ -48,6 +48,12 @@
       <artifactId>scrimp-fleet</artifactId>
       <version>${project.version}</version>
     </dependency>
+    <!-- Named here, and before S3Proxy, so that its exclusions decide which parts of the AWS SDK get into the jar. -->
+    <dependency>
+      <groupId>io.scrimplb</groupId>
+      <artifactId>scrimp-seed</artifactId>
+      <version>${project.version}</version>
+    </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
