@@ -11,15 +11,25 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
 
 /**
  * What commands need from the process.
  *
+ * @param loaders not asked before a command needs the configuration, because describing its keys loads over a hundred classes
  * @param interactive whether the output goes to a terminal
  */
 public record CommandContext(
-        RoleRunner roles, ConfigLoader loader, PrintWriter out, PrintWriter err, BooleanSupplier interactive) {
+        RoleRunner roles,
+        Supplier<ConfigLoader> loaders,
+        PrintWriter out,
+        PrintWriter err,
+        BooleanSupplier interactive) {
+    public ConfigLoader loader() {
+        return loaders.get();
+    }
+
     /** The log shows only the last word. The prefix makes the level of {@code io.scrimplb} apply. */
     private static final String LOGGER = "io.scrimplb.app.Main";
 
@@ -40,6 +50,7 @@ public record CommandContext(
 
     /** The configuration, as far as a command needs it to find a running process. */
     public LoadedConfig locate(ConfigFlags flags) throws ConfigException {
+        ConfigLoader loader = loader();
         LoadRequest request = flags.request(Optional.empty());
         try {
             return loader.load(request);

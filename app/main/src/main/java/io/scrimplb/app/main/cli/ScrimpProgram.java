@@ -72,7 +72,7 @@ final class ScrimpProgram {
             PrintWriter err,
             BooleanSupplier interactive) {
         this.context = new CommandContext(
-                roles, new ConfigLoader(ScrimpModules.schema(), environment, searchPath), out, err, interactive);
+                roles, () -> new ConfigLoader(ScrimpModules.schema(), environment, searchPath), out, err, interactive);
         this.debug = !List.of("", "0", "false").contains(environment.getOrDefault(DEBUG_VARIABLE, ""));
     }
 

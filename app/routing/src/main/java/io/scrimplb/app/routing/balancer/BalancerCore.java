@@ -120,7 +120,7 @@ public final class BalancerCore {
     private final LocalApplications local;
     private final Feature stateFiles;
     private final boolean replacing;
-    private Function<ProxySpec, List<SpecProblem>> specTarget;
+    private @Nullable Function<ProxySpec, List<SpecProblem>> specTarget;
     private @Nullable ConfigStore store;
 
     /**
@@ -146,7 +146,6 @@ public final class BalancerCore {
         this.accessLog = accessLog;
         this.directories = directories;
         this.replacing = replacing;
-        this.specTarget = proxy::apply;
         this.metrics = context.metrics();
         this.certificates = new CertificateRegistry(clock);
         this.state = new StateDirectory(settings.tls().statePath());
@@ -321,8 +320,11 @@ public final class BalancerCore {
         extensions.add(extension);
     }
 
-    /** Replaces the embedded store of the shared configuration. */
+    /** Replaces the embedded store of the shared configuration. Only one module may do so. */
     public void setStore(ConfigStore other) {
+        if (store != null) {
+            throw new IllegalStateException("another module has already set the store");
+        }
         store = other;
     }
 
@@ -331,8 +333,11 @@ public final class BalancerCore {
         accessLog.set(log);
     }
 
-    /** Passes specs to {@code target} instead of the proxy. The target must pass them on, and return the proxy's problems. */
+    /** Passes specs to {@code target} instead of the proxy. The target must pass them on, and return the proxy's problems. Only one module may do so. */
     public void setSpecTarget(Function<ProxySpec, List<SpecProblem>> target) {
+        if (specTarget != null) {
+            throw new IllegalStateException("another module already receives the specs");
+        }
         specTarget = target;
     }
 
@@ -547,7 +552,7 @@ public final class BalancerCore {
     }
 
     private List<SpecProblem> applySpec(ProxySpec spec) {
-        return specTarget.apply(spec);
+        return specTarget == null ? proxy.apply(spec) : specTarget.apply(spec);
     }
 
     private boolean ordersCertificates() {
