@@ -4,6 +4,7 @@ import io.scrimplb.app.core.cluster.RefusalReports;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
@@ -23,6 +24,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -129,13 +131,15 @@ final class BackendStatus implements MembershipEvents {
 
     /** Only a stopped one has an endpoint, which says so. */
     private ApplicationStatus application(Application application, String self) {
-        List<String> routes = new ArrayList<>();
-        String port = application.listenPort() == null ? "" : ":" + application.listenPort() + " ";
+        List<Route> routes = new ArrayList<>();
+        int port = Objects.requireNonNullElse(application.listenPort(), Route.UNKNOWN_PORT);
         List<String> domains = application.domains().isEmpty() ? List.of("*") : application.domains();
         if (application.protocol().takesWholePort()) {
-            routes.add(port + application.protocol().label());
+            routes.add(Route.wholePort(port, !application.protocol().usesTcp()));
         } else {
-            domains.forEach(domain -> application.paths().forEach(path -> routes.add(port + domain + path)));
+            // A backend shows its domains and paths as they were announced, even if TLS is passed through.
+            domains.forEach(domain ->
+                    application.paths().forEach(path -> routes.add(new Route(Route.Kind.HTTP, port, domain, path))));
         }
         List<EndpointStatus> stopped = application.isStopped()
                 ? List.of(new EndpointStatus(

@@ -1,6 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;
@@ -134,12 +135,12 @@ final class DomainCheck {
         return findings;
     }
 
-    /** The domains in the routes of applications, which look like {@code :443 blog.example.com/}. */
+    /** The domains in the routes of applications. */
     static Set<String> domains(List<ApplicationStatus> applications) {
         Set<String> domains = new TreeSet<>();
         for (ApplicationStatus application : applications) {
-            for (String route : application.routes()) {
-                String host = route.substring(route.indexOf(' ') + 1).split("[/ ]", 2)[0];
+            for (Route route : application.routes()) {
+                String host = route.host();
                 if (host.indexOf('.') > 0 && !host.matches("[0-9.]+") && !host.endsWith(".localhost")) {
                     domains.add(host);
                 }

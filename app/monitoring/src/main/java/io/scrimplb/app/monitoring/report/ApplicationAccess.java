@@ -3,9 +3,11 @@ package io.scrimplb.app.monitoring.report;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.app.routing.registry.RouteChanges;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
@@ -49,8 +51,7 @@ final class ApplicationAccess {
     }
 
     void describe(ApplicationStatus application, int maxUrls, ObjectNode row) {
-        List<ParsedRoute> routes =
-                application.routes().stream().map(ParsedRoute::of).toList();
+        List<Route> routes = application.routes();
         List<String> urls =
                 routes.stream().flatMap(route -> url(route).stream()).distinct().toList();
         row.put("url-count", urls.size());
@@ -60,7 +61,7 @@ final class ApplicationAccess {
                     row,
                     "ports",
                     routes.stream()
-                            .map(route -> route.listener() + (application.isUdp() ? "" : "/tcp"))
+                            .map(route -> ListenPort.of(route) + (application.isUdp() ? "" : "/tcp"))
                             .distinct());
         }
         put(
@@ -74,7 +75,7 @@ final class ApplicationAccess {
         List<FilterSpec> inForce = filters.getOrDefault(application.name(), List.of());
         protection(
                 RouteChanges.reached(inForce),
-                routes.stream().map(ParsedRoute::host).distinct().toList(),
+                routes.stream().map(Route::host).distinct().toList(),
                 row);
         for (FilterSpec filter : inForce) {
             if (filter instanceof RespondSpec respond && !respond.location().isEmpty() && !row.has("redirect")) {
@@ -92,19 +93,18 @@ final class ApplicationAccess {
     }
 
     /** Empty for a wildcard and for raw TCP. */
-    private Optional<String> url(ParsedRoute route) {
+    private Optional<String> url(Route route) {
         if (route.host().isEmpty() || route.host().startsWith("*")) {
             return Optional.empty();
         }
-        boolean secure = route.path().isEmpty()
+        String name = ListenPort.of(route).toString();
+        boolean secure = route.kind() == Route.Kind.PASSTHROUGH
                 || listeners.stream()
-                        .anyMatch(listener -> listener.name().equals(route.listener())
+                        .anyMatch(listener -> listener.name().equals(name)
                                 && listener.protocol().equals("https"));
-        String port = route.listener().equals(secure ? "443" : "80") ? "" : ":" + route.listener();
-        return Optional.of((secure ? "https://" : "http://")
-                + route.host()
-                + port
-                + (route.path().equals("/") ? "" : route.path()));
+        // This is a link for a browser, which reaches a host whose TLS is passed through by HTTPS too.
+        String path = route.path().equals("/") ? "" : route.path();
+        return Optional.of(new Route(Route.Kind.HTTP, route.port(), route.host(), path).url(secure));
     }
 
     private static void protection(List<FilterSpec> filters, List<String> hosts, ObjectNode row) {

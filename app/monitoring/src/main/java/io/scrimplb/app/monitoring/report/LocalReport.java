@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.management.OperatingSystemMXBean;
 import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.metrics.ProcessMetrics;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.accesslog.RequestSampler;
 import io.scrimplb.app.monitoring.accesslog.SampledRequest;
@@ -14,6 +15,7 @@ import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
@@ -183,10 +185,9 @@ public final class LocalReport {
     /** The hosts in its routes. */
     private static Set<String> domains(ApplicationStatus application, int limit) {
         Set<String> domains = new LinkedHashSet<>();
-        for (String route : application.routes()) {
-            ParsedRoute shown = ParsedRoute.of(route);
-            if (!shown.host().isEmpty()) {
-                domains.add(shown.host());
+        for (Route route : application.routes()) {
+            if (!route.host().isEmpty()) {
+                domains.add(route.host());
             }
             if (domains.size() == limit) {
                 break;
@@ -235,12 +236,23 @@ public final class LocalReport {
         ArrayNode entries = JSON.arrayNode();
         for (ApplicationStatus application : status.get().applications()) {
             if (only.isEmpty() || application.name().equals(only)) {
-                for (String route : application.routes()) {
-                    ParsedRoute.of(route).writeTo(entries.addObject()).put("application", application.name());
+                for (Route route : application.routes()) {
+                    write(route, entries.addObject()).put("application", application.name());
                 }
             }
         }
         return entries;
+    }
+
+    private static ObjectNode write(Route route, ObjectNode entry) {
+        entry.put("listener", ListenPort.of(route).toString());
+        if (!route.host().isEmpty()) {
+            entry.put("host", route.host());
+        }
+        if (!route.path().isEmpty()) {
+            entry.put("path", route.path());
+        }
+        return entry;
     }
 
     ArrayNode listeners() {

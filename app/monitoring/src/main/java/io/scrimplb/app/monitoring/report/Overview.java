@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.MemberStatus;
@@ -156,7 +157,7 @@ public final class Overview {
     private static boolean matches(ApplicationStatus application, String filter) {
         Predicate<String> found = text -> text.toLowerCase(Locale.ROOT).contains(filter);
         return found.test(application.name())
-                || application.routes().stream().anyMatch(found)
+                || application.routes().stream().map(Route::toString).anyMatch(found)
                 || application.endpoints().stream()
                         .anyMatch(endpoint -> found.test(endpoint.label())
                                 || found.test(endpoint.machine())

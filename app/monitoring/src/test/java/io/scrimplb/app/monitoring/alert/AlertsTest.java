@@ -25,6 +25,7 @@ import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.Claims;
@@ -389,7 +390,7 @@ class AlertsTest {
             ofTenants.add(new ApplicationStatus(
                     "a@" + host,
                     "http",
-                    List.of(":443 " + host + "/"),
+                    TestRoutes.of(":443 " + host + "/"),
                     lost ? List.of() : endpoints,
                     null,
                     0,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.monitoring.doctor.Diagnosis.Level;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.TestRoutes;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
@@ -48,7 +49,7 @@ class DomainCheckTest {
         ApplicationStatus application = new ApplicationStatus(
                 "a",
                 "http",
-                List.of(
+                TestRoutes.of(
                         ":443 blog.example.com/x",
                         ":443 *.example.com/",
                         ":80 */",

@@ -11,6 +11,7 @@ import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
@@ -272,7 +273,7 @@ final class FleetViewTest {
             endpoints.add(new EndpointStatus("web-" + i, "10.0.0." + i + ":8081", 100, "1.4.2", false));
         }
         at.applications.add(new ApplicationStatus(
-                application, "http", List.of(":443 " + application + ".example.com/"), endpoints, null));
+                application, "http", TestRoutes.of(":443 " + application + ".example.com/"), endpoints, null));
         RequestCounters counters = new RequestCounters(application, "443", 1);
         EndpointCounters endpoint = new EndpointCounters(application, WEB1, 1);
         for (int i = 0; i < requests; i++) {

@@ -17,6 +17,7 @@ import io.scrimplb.app.monitoring.api.FleetResources;
 import io.scrimplb.app.monitoring.api.HistoryResources;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.AllowSpec;
@@ -73,10 +74,11 @@ final class OverviewTest {
         fleet.get("lb-a")
                 .applications
                 .add(new ApplicationStatus(
-                        name, "http", List.of(routes), List.of(endpoint("[100:0:0:0:0:0:0:1]:3000")), null));
+                        name, "http", TestRoutes.of(routes), List.of(endpoint("[100:0:0:0:0:0:0:1]:3000")), null));
         fleet.get("lb-b")
                 .applications
-                .add(new ApplicationStatus(name, "http", List.of(routes), List.of(endpoint("10.0.0.1:3000")), null));
+                .add(new ApplicationStatus(
+                        name, "http", TestRoutes.of(routes), List.of(endpoint("10.0.0.1:3000")), null));
     }
 
     private void sample() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.Role;
@@ -48,7 +49,14 @@ final class UsageLedgerTest {
         applications.put(
                 name,
                 new ApplicationStatus(
-                        name, "http", List.of(":80 a.test/"), List.of(endpoint), null, 0, RolloutStatus.NONE, tenant));
+                        name,
+                        "http",
+                        TestRoutes.of(":80 a.test/"),
+                        List.of(endpoint),
+                        null,
+                        0,
+                        RolloutStatus.NONE,
+                        tenant));
     }
 
     private void observe() {

@@ -13,6 +13,7 @@ import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.traffic.HighErrorRate;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Claims;
@@ -76,7 +77,8 @@ final class ProblemMonitorTest {
                 facts,
                 "",
                 new EndpointStatus.Origin("web1", ""));
-        applications.add(new ApplicationStatus(name, "http", List.of(":80 " + name + "/"), List.of(endpoint), null));
+        applications.add(
+                new ApplicationStatus(name, "http", TestRoutes.of(":80 " + name + "/"), List.of(endpoint), null));
     }
 
     private void report(Member member, Entry... entries) {
@@ -125,7 +127,7 @@ final class ProblemMonitorTest {
         Map.of("vpn", "[100:0:0:0:0:0:0:1]:1", "game", "192.168.1.10:2").forEach((name, address) -> {
             var endpoint = new EndpointStatus(
                     "web1-a", address, 100, null, false, 0, Map.of(), "", new EndpointStatus.Origin("web1", ""));
-            applications.add(new ApplicationStatus(name, "udp", List.of(":8500 udp"), List.of(endpoint), null));
+            applications.add(new ApplicationStatus(name, "udp", TestRoutes.of(":8500 udp"), List.of(endpoint), null));
         });
 
         assertThat(sentences()).singleElement().asString().startsWith("vpn is down: web1:1 cannot be reached");

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.api;
 import io.scrimplb.app.core.config.TimeLimitedReader;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.schema.Suggestion;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
@@ -81,11 +82,9 @@ final class ExplainAdvice {
     private static Optional<String> similar(String host, List<ApplicationStatus> applications) {
         Map<String, String> byHost = new TreeMap<>();
         for (ApplicationStatus application : applications) {
-            for (String route : application.routes()) {
-                // Such as ":443 blog.example.com/" or ":5432 tcp".
-                String[] parts = route.split("[ /]", 3);
-                if (parts.length > 1 && parts[1].indexOf('.') > 0) {
-                    byHost.putIfAbsent(parts[1], application.name());
+            for (Route route : application.routes()) {
+                if (route.host().indexOf('.') > 0) {
+                    byHost.putIfAbsent(route.host(), application.name());
                 }
             }
         }

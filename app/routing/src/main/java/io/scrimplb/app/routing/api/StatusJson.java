@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
@@ -152,8 +153,8 @@ public final class StatusJson {
         out.writeStringField("name", application.name());
         out.writeStringField("protocol", application.protocol());
         out.writeArrayFieldStart("routes");
-        for (String route : application.routes()) {
-            out.writeString(route);
+        for (Route route : application.routes()) {
+            out.writeString(route.toString());
         }
         out.writeEndArray();
         out.writeArrayFieldStart("endpoints");

@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.control;
 
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.process.LogLimiter;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import java.time.Instant;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -70,14 +72,14 @@ final class RouteLog {
     }
 
     private static String state(ApplicationStatus application) {
-        List<String> routes = application.routes();
+        List<Route> routes = application.routes();
         if (application.forgottenAt() != null) {
             return routes.isEmpty() ? "no endpoint left" : "no endpoint left, answers 503";
         }
         if (routes.isEmpty()) {
             return "not routed";
         }
-        String listed = String.join(", ", routes.subList(0, Math.min(MAX_LISTED, routes.size())));
+        String listed = routes.stream().limit(MAX_LISTED).map(Route::toString).collect(Collectors.joining(", "));
         int rest = routes.size() - MAX_LISTED;
         return "routed from " + listed + (rest > 0 ? " and " + rest + " more" : "");
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.lease;
 
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.membership.Application;
 import java.time.Duration;
 import java.util.List;
@@ -26,5 +27,5 @@ public record LeaseView(
         Duration left,
         Optional<Duration> answered,
         String failure,
-        List<String> routes,
+        List<Route> routes,
         List<String> problems) {}

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
 import io.scrimplb.membership.ApplicationProtocol;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 public record ApplicationStatus(
         String name,
         @Nullable String protocol,
-        List<String> routes,
+        List<Route> routes,
         List<EndpointStatus> endpoints,
         @Nullable Instant forgottenAt,
         int waiting,
@@ -42,7 +43,7 @@ public record ApplicationStatus(
     public ApplicationStatus(
             String name,
             @Nullable String protocol,
-            List<String> routes,
+            List<Route> routes,
             List<EndpointStatus> endpoints,
             @Nullable Instant forgottenAt) {
         this(name, protocol, routes, endpoints, forgottenAt, 0, RolloutStatus.NONE, "");

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import java.net.InetSocketAddress;
@@ -128,7 +129,7 @@ final class ApplicationTable {
     }
 
     /** The routes that an application has got. */
-    List<String> routes(String name) {
+    List<Route> routes(String name) {
         RegisteredApplication application = applications.get(name);
         return application == null ? List.of() : application.routes();
     }

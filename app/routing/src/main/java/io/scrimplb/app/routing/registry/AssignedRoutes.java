@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.process.Difference;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.proxy.spec.RouteSpec;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +21,7 @@ final class AssignedRoutes {
 
     private @Nullable Basis basis;
     private @Nullable RouteAssignment assignment;
-    private Map<String, List<String>> connections = Map.of();
+    private Map<String, List<Route>> connections = Map.of();
 
     /** Lets the copy of a registry begin with the routes of its original. */
     void copyFrom(AssignedRoutes original) {
@@ -41,8 +42,8 @@ final class AssignedRoutes {
         RouteAssignment next = assignment != null && now.equals(basis)
                 ? assignment
                 : RouteAssignment.of(table.claims(), policy, tokens, now.obstacles(), limitedWait, before);
-        Map<String, List<String>> nextConnections =
-                RouteTexts.connections(next, table.claims().ports());
+        Map<String, List<Route>> nextConnections =
+                RouteList.connections(next, table.claims().ports());
         Set<String> changed = Difference.keys(connections, nextConnections);
         for (int port : Difference.keys(before, next.routesByPort())) {
             changed.addAll(Difference.by(
@@ -58,7 +59,7 @@ final class AssignedRoutes {
         for (String name : changed) {
             RegisteredApplication application = table.applications().get(name);
             if (application != null) {
-                application.routes(new RouteTexts(
+                application.routes(new RouteList(
                         nextConnections.getOrDefault(name, List.of()), routes.getOrDefault(name, List.of())));
             }
         }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.Route;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -265,7 +266,7 @@ final class ClaimTable {
     }
 
     /** The claim with the highest priority on a port, of one kind. */
-    static @Nullable RouteClaim first(List<RouteClaim> claims, int port, RouteSet.Kind kind) {
+    static @Nullable RouteClaim first(List<RouteClaim> claims, int port, Route.Kind kind) {
         for (RouteClaim claim : claims) {
             if (claim.port() == port && claim.kind() == kind) {
                 return claim;

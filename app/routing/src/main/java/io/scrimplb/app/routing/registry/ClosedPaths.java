@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.registry.ClosedPath.Place;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
@@ -569,7 +570,7 @@ final class ClosedPaths {
 
     /** The hosts at which a place with an unknown domain is closed: the default host, and those where its owner serves one of its paths. */
     private List<String> sites(Claims rights, Place place) {
-        Predicate<RouteClaim> getsPath = claim -> claim.kind() == RouteSet.Kind.HTTP
+        Predicate<RouteClaim> getsPath = claim -> claim.kind() == Route.Kind.HTTP
                 && !claim.claimant().rank().closed()
                 && claim.claimant().rights().equals(rights)
                 && claim.paths().stream()
@@ -592,8 +593,7 @@ final class ClosedPaths {
         Map<Claims, Integer> reported = new HashMap<>();
         for (ClosedPath entry : all()) {
             String name = entry.name();
-            Optional<String> route =
-                    assignment.closedRoute(name).or(() -> rememberedRoute(applications.get(name), now));
+            Optional<Route> route = assignment.closedRoute(name).or(() -> rememberedRoute(applications.get(name), now));
             if (route.isPresent()
                     && !isDefined(entry, present)
                     && reported.merge(entry.rights(), 1, Integer::sum) <= MAX_REPORTED) {
@@ -626,7 +626,7 @@ final class ClosedPaths {
     }
 
     /** A route of an application that has been without a backend for longer than a restart takes. */
-    private Optional<String> rememberedRoute(@Nullable RegisteredApplication application, Instant now) {
+    private Optional<Route> rememberedRoute(@Nullable RegisteredApplication application, Instant now) {
         if (application == null || !application.isOnlyRemembered()) {
             return Optional.empty();
         }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.proxy.spec.AdminState;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +18,7 @@ import java.util.Set;
  * @param problems what it asked for and does not get, one line each
  */
 public record LeaseStatus(
-        String id, String application, Set<String> hosts, List<String> allRoutes, List<String> problems) {
+        String id, String application, Set<String> hosts, List<Route> allRoutes, List<String> problems) {
     static LeaseStatus of(
             LeasedApplication known,
             ApplicationTable applications,
@@ -50,16 +51,7 @@ public record LeaseStatus(
     }
 
     /** The routes that lead to it and that it asked for, such as {@code :443 shop.example.com/cart}. */
-    public List<String> routes() {
-        return allRoutes.stream().filter(route -> hosts.contains(host(route))).toList();
-    }
-
-    private static String host(String route) {
-        String target = route.substring(route.indexOf(' ') + 1);
-        int end = 0;
-        while (end < target.length() && target.charAt(end) != '/' && target.charAt(end) != ' ') {
-            end++;
-        }
-        return end == target.length() ? RouteSet.NO_HOST : target.substring(0, end);
+    public List<Route> routes() {
+        return allRoutes.stream().filter(route -> hosts.contains(route.host())).toList();
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.membership.ApplicationProtocol;
 
 /** A port for clients. A TCP port and a UDP port with the same number are two ports. TCP sorts first. */
@@ -12,6 +13,14 @@ public record ListenPort(int number, boolean udp) implements Comparable<ListenPo
 
     public static ListenPort of(int number, ApplicationProtocol protocol) {
         return new ListenPort(number, !protocol.usesTcp());
+    }
+
+    public static ListenPort of(int number, Route.Kind kind) {
+        return new ListenPort(number, kind == Route.Kind.UDP);
+    }
+
+    public static ListenPort of(Route route) {
+        return of(route.port(), route.kind());
     }
 
     /** @param listener as {@link #toString} writes it */

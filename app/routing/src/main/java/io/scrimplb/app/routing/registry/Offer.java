@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.RolloutSettings;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.application.VersionRange;
 import io.scrimplb.app.routing.rollout.OfferedVersion;
 import io.scrimplb.membership.ApplicationProtocol;
@@ -140,7 +141,7 @@ record Offer(
      * have.
      */
     Optional<String> firstDomain() {
-        return routes.kind() != RouteSet.Kind.HTTP
+        return routes.kind() != Route.Kind.HTTP
                 ? Optional.empty()
                 : routes.hosts().stream()
                         .filter(host -> !host.startsWith("*") && !host.startsWith("["))

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.model.application.Effects;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Inquiry;
@@ -15,7 +16,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -77,10 +77,7 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
         }
 
         List<String> notes = new ArrayList<>(table.refusals(member, name));
-        boolean routed = !routes.isEmpty()
-                && Set.copyOf(table.routes(name))
-                        .containsAll(
-                                each(routes, (host, path) -> RouteSet.text(routes.kind(), routes.port(), host, path)));
+        boolean routed = !routes.isEmpty() && Set.copyOf(table.routes(name)).containsAll(first(routes));
         if (!routed
                 || !known.isInUse(present)
                 || !known.admission().test(present)
@@ -100,7 +97,10 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
             notes.add("it shares its requests with other endpoints of that name; scrimp status lists them");
         }
         return new Placement(
-                number, Placement.State.SERVED, each(routes, (host, path) -> url(routes, host, path)), notes);
+                number,
+                Placement.State.SERVED,
+                first(routes).stream().map(this::url).toList(),
+                notes);
     }
 
     /** @param removals as {@link Registry#removals} */
@@ -151,7 +151,7 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
         RouteSet routes =
                 intake.examine(lease.id(), lease.application(), lease.facts()).routes();
         PortUsage port = applications.claims().ports().get(routes.listenPort());
-        boolean near = routes.kind() != RouteSet.Kind.HTTP
+        boolean near = routes.kind() != Route.Kind.HTTP
                 || (port != null && port.hasRawClaims())
                 || routes.hosts().stream().anyMatch(host -> host.startsWith("*"))
                 || routes.hosts().stream()
@@ -163,16 +163,18 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
                 : Effects.NONE;
     }
 
-    private static List<String> each(RouteSet routes, BinaryOperator<String> text) {
+    /** As many of the routes as an answer names. */
+    private static List<Route> first(RouteSet routes) {
         return routes.hosts().stream()
-                .flatMap(host -> routes.paths().stream().map(path -> text.apply(host, path)))
+                .flatMap(host ->
+                        routes.paths().stream().map(path -> new Route(routes.kind(), routes.port(), host, path)))
                 .limit(MAX_ROUTES)
                 .toList();
     }
 
-    private String url(RouteSet routes, String host, String path) {
-        PortUsage port = applications.claims().ports().get(routes.listenPort());
-        return RouteSet.url(routes.kind(), port != null && port.decrypts(), routes.port(), host, path);
+    private String url(Route route) {
+        PortUsage port = applications.claims().ports().get(ListenPort.of(route));
+        return route.url(port != null && port.decrypts());
     }
 
     /** Names a live application that has one of the routes, and would keep it. */

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.Route;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
@@ -23,12 +24,12 @@ final class PortUsage {
     private final ListenPort port;
     private final int number;
     /** Number of claims of each claimant, in order of priority. */
-    private final Map<RouteSet.Kind, TreeMap<Claimant, Integer>> byKind = new EnumMap<>(RouteSet.Kind.class);
+    private final Map<Route.Kind, TreeMap<Claimant, Integer>> byKind = new EnumMap<>(Route.Kind.class);
     /** Hosts that are passed on although the port decrypts. */
     private final Set<String> passedOn = new HashSet<>();
 
     private ClaimPolicy policy;
-    private RouteSet.Kind use = RouteSet.Kind.HTTP;
+    private Route.Kind use = Route.Kind.HTTP;
     /** The claimant that decided the use; null while nobody needs the port. */
     private @Nullable Claimant holder;
 
@@ -39,7 +40,7 @@ final class PortUsage {
         this.port = port;
         this.number = port.number();
         this.policy = policy;
-        for (RouteSet.Kind kind : RouteSet.Kind.values()) {
+        for (Route.Kind kind : Route.Kind.values()) {
             byKind.put(kind, new TreeMap<>());
         }
     }
@@ -56,8 +57,8 @@ final class PortUsage {
 
     /** Whether anybody claims it for something else than HTTP. */
     boolean hasRawClaims() {
-        return !claimants(RouteSet.Kind.TCP).isEmpty()
-                || !claimants(RouteSet.Kind.PASSTHROUGH).isEmpty();
+        return !claimants(Route.Kind.TCP).isEmpty()
+                || !claimants(Route.Kind.PASSTHROUGH).isEmpty();
     }
 
     boolean hasLimitedClaims() {
@@ -83,7 +84,7 @@ final class PortUsage {
         claimants(claim.kind()).computeIfPresent(claim.claimant(), (claimant, count) -> count == 1 ? null : count - 1);
     }
 
-    private TreeMap<Claimant, Integer> claimants(RouteSet.Kind kind) {
+    private TreeMap<Claimant, Integer> claimants(Route.Kind kind) {
         return Objects.requireNonNull(byKind.get(kind));
     }
 
@@ -93,7 +94,7 @@ final class PortUsage {
 
     /** Decides the use of the port after a change, unless only members with join tokens claim it. */
     void settle() {
-        Map<RouteSet.Kind, Claimant> firsts = new EnumMap<>(RouteSet.Kind.class);
+        Map<Route.Kind, Claimant> firsts = new EnumMap<>(Route.Kind.class);
         byKind.forEach((kind, claimants) -> {
             if (!claimants.isEmpty() && !claimants.firstKey().rank().limited()) {
                 firsts.put(kind, claimants.firstKey());
@@ -109,7 +110,7 @@ final class PortUsage {
      *
      * @param admitted the first claimant of each kind whose claim is not refused
      */
-    void settleAmongLimited(Map<RouteSet.Kind, Claimant> admitted) {
+    void settleAmongLimited(Map<Route.Kind, Claimant> admitted) {
         boolean limited = byKind.values().stream()
                 .allMatch(claimants ->
                         claimants.isEmpty() || claimants.firstKey().rank().limited());
@@ -118,10 +119,10 @@ final class PortUsage {
         }
     }
 
-    private void decide(Map<RouteSet.Kind, Claimant> firsts) {
-        RouteSet.Kind best = RouteSet.Kind.HTTP;
+    private void decide(Map<Route.Kind, Claimant> firsts) {
+        Route.Kind best = Route.Kind.HTTP;
         Claimant first = firstOf(best, firsts);
-        for (RouteSet.Kind other : RouteSet.Kind.values()) {
+        for (Route.Kind other : Route.Kind.values()) {
             Claimant candidate = policy.isHttpOnly(port) || other == best ? null : firstOf(other, firsts);
             if (candidate != null && (first == null || hasPriority(candidate, other, first, best))) {
                 best = other;
@@ -133,7 +134,7 @@ final class PortUsage {
     }
 
     /** The better rank wins, then the present use of the port, then the earlier claimant. */
-    private boolean hasPriority(Claimant one, RouteSet.Kind kind, Claimant other, RouteSet.Kind otherKind) {
+    private boolean hasPriority(Claimant one, Route.Kind kind, Claimant other, Route.Kind otherKind) {
         int order = one.rank().compareTo(other.rank());
         if (order != 0 || isInUseAs(otherKind)) {
             return order < 0;
@@ -146,7 +147,7 @@ final class PortUsage {
         reserved = reason;
     }
 
-    private boolean isWithheld(RouteSet.Kind kind) {
+    private boolean isWithheld(Route.Kind kind) {
         return kind.takesWholePort() && reserved.isPresent();
     }
 
@@ -154,20 +155,20 @@ final class PortUsage {
         return holder != null;
     }
 
-    private boolean isInUseAs(RouteSet.Kind kind) {
+    private boolean isInUseAs(Route.Kind kind) {
         return isInUse() && kind == use;
     }
 
     /** Where HTTP is decrypted, passthrough needs the same kind of port. */
-    private @Nullable Claimant firstOf(RouteSet.Kind kind, Map<RouteSet.Kind, Claimant> firsts) {
+    private @Nullable Claimant firstOf(Route.Kind kind, Map<Route.Kind, Claimant> firsts) {
         Claimant first = firsts.get(kind);
         if (!policy.tls().terminates(number) || kind.takesWholePort()) {
             return first;
         }
-        if (kind == RouteSet.Kind.PASSTHROUGH) {
+        if (kind == Route.Kind.PASSTHROUGH) {
             return null;
         }
-        Claimant passthrough = firsts.get(RouteSet.Kind.PASSTHROUGH);
+        Claimant passthrough = firsts.get(Route.Kind.PASSTHROUGH);
         return first == null || (passthrough != null && passthrough.compareTo(first) < 0) ? passthrough : first;
     }
 
@@ -177,12 +178,12 @@ final class PortUsage {
      * @param claims all claims on the host in order of priority, other ports included
      */
     void settle(String host, List<RouteClaim> claims) {
-        RouteClaim passthrough = ClaimTable.first(claims, number, RouteSet.Kind.PASSTHROUGH);
+        RouteClaim passthrough = ClaimTable.first(claims, number, Route.Kind.PASSTHROUGH);
         if (passthrough == null || !policy.tls().terminates(number)) {
             passedOn.remove(host);
             return;
         }
-        RouteClaim http = ClaimTable.first(claims, number, RouteSet.Kind.HTTP);
+        RouteClaim http = ClaimTable.first(claims, number, Route.Kind.HTTP);
         int order = http == null
                 ? -1
                 : passthrough.claimant().rank().compareTo(http.claimant().rank());
@@ -202,19 +203,19 @@ final class PortUsage {
 
     /** Whether the listener speaks TLS, either to decrypt or to read the requested name. */
     boolean speaksTls() {
-        return use == RouteSet.Kind.PASSTHROUGH || decrypts();
+        return use == Route.Kind.PASSTHROUGH || decrypts();
     }
 
     boolean decrypts() {
-        return use == RouteSet.Kind.HTTP && policy.tls().terminates(number);
+        return use == Route.Kind.HTTP && policy.tls().terminates(number);
     }
 
     /** Whether the port forwards what arrives for a host in this way. */
-    boolean forwards(RouteSet.Kind kind, String host) {
+    boolean forwards(Route.Kind kind, String host) {
         return !isWithheld(kind)
                 && kind
                         == switch (use) {
-                            case HTTP -> passedOn.contains(host) ? RouteSet.Kind.PASSTHROUGH : RouteSet.Kind.HTTP;
+                            case HTTP -> passedOn.contains(host) ? Route.Kind.PASSTHROUGH : Route.Kind.HTTP;
                             case TCP, UDP, PASSTHROUGH -> use;
                         };
     }
@@ -229,9 +230,8 @@ final class PortUsage {
         if (isWithheld(claim.kind())) {
             return reserved.orElseThrow();
         }
-        RouteSet.Kind present = !claim.kind().takesWholePort() && forwards(RouteSet.Kind.PASSTHROUGH, host)
-                ? RouteSet.Kind.PASSTHROUGH
-                : use;
+        Route.Kind present =
+                !claim.kind().takesWholePort() && forwards(Route.Kind.PASSTHROUGH, host) ? Route.Kind.PASSTHROUGH : use;
         RouteClaim sameHost = ClaimTable.first(claims, number, present);
         Claimant first = sameHost == null ? holder : sameHost.claimant();
         String called = "port " + port;

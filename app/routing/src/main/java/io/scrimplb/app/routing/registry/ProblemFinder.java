@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.proxy.spec.AllowSpec;
@@ -155,7 +156,7 @@ final class ProblemFinder {
                         .map(InetSocketAddress::getAddress)
                         .anyMatch(at ->
                                 TunnelAddress.is(at) || (at.isLoopbackAddress() && auto.contains(offer.source())));
-                if (local && !offer.isChild() && offer.routes().kind() == RouteSet.Kind.TCP) {
+                if (local && !offer.isChild() && offer.routes().kind() == Route.Kind.TCP) {
                     findings.add(new Finding(
                             Subject.application(application.name()),
                             "port " + offer.routes().listenPort() + " is open to all, and at " + offer.source()
@@ -177,7 +178,7 @@ final class ProblemFinder {
     }
 
     private static boolean mayAmplify(Offer offer) {
-        return offer.routes().kind() == RouteSet.Kind.UDP
+        return offer.routes().kind() == Route.Kind.UDP
                 && (AMPLIFIERS.contains(offer.routes().port())
                         || offer.endpoints().stream().anyMatch(at -> AMPLIFIERS.contains(at.getPort())));
     }

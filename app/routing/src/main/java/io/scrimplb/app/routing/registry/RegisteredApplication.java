@@ -70,7 +70,7 @@ final class RegisteredApplication {
     private Derived derived = new Derived();
 
     /** The routes that it has got; null until the next spec. */
-    private @Nullable RouteTexts routes;
+    private @Nullable RouteList routes;
 
     /** @param changed gets this application after each change */
     RegisteredApplication(
@@ -110,11 +110,11 @@ final class RegisteredApplication {
         return routes == null;
     }
 
-    RouteTexts routes() {
-        return routes == null ? RouteTexts.NONE : routes;
+    RouteList routes() {
+        return routes == null ? RouteList.NONE : routes;
     }
 
-    void routes(@Nullable RouteTexts got) {
+    void routes(@Nullable RouteList got) {
         routes = got;
         forgetDerived();
     }

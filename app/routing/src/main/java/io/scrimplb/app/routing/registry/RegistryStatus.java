@@ -104,7 +104,7 @@ public record RegistryStatus(
             RegisteredApplication application,
             OperatorDecisions decisions,
             RolloutStatus rollout,
-            RouteTexts routes,
+            RouteList routes,
             Set<String> suspected,
             Map<String, EndpointStatus.Origin> origins,
             Duration rememberFor) {

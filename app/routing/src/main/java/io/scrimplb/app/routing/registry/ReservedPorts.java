@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.Route;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Optional;
@@ -29,11 +30,11 @@ record ReservedPorts(ClaimTable claims, RegistryPolicy policy) {
     Optional<String> refusal(RouteClaim claim) {
         if (!tls().http3()
                 || claim.port() == policy.claims().defaultListenPort()
-                || !(claim.kind() == RouteSet.Kind.PASSTHROUGH || tls().terminates(claim.port()))) {
+                || !(claim.kind() == Route.Kind.PASSTHROUGH || tls().terminates(claim.port()))) {
             return Optional.empty();
         }
         return claims.at(RouteSet.NO_HOST).stream()
-                .filter(other -> other.kind() == RouteSet.Kind.UDP && other.port() == claim.port())
+                .filter(other -> other.kind() == Route.Kind.UDP && other.port() == claim.port())
                 .map(RouteClaim::claimant)
                 .filter(other -> !other.rank().limited()
                         || (other.rights().namesPorts()

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.PassthroughSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
@@ -58,7 +59,7 @@ final class RouteAssignment {
     private final Map<ClaimOnHost, Optional<String>> refusals = new HashMap<>();
 
     /** The first route that is closed for an application, as {@link RouteSet#text}, by application. */
-    private final Map<String, String> closedRoutes = new HashMap<>();
+    private final Map<String, Route> closedRoutes = new HashMap<>();
 
     private final Set<String> decryptedForTrusted = new HashSet<>();
     private final SortedMap<Claimant, List<String>> decryptedForLimited = new TreeMap<>();
@@ -71,10 +72,10 @@ final class RouteAssignment {
     private record PortPath(ListenPort port, String path) {}
 
     private static final class Loss {
-        private final String first;
+        private final Route first;
         private int count;
 
-        Loss(String first) {
+        Loss(Route first) {
             this.first = first;
         }
     }
@@ -174,7 +175,7 @@ final class RouteAssignment {
     }
 
     /** One of the routes that are closed for an application; empty if there is none. */
-    Optional<String> closedRoute(String application) {
+    Optional<Route> closedRoute(String application) {
         return Optional.ofNullable(closedRoutes.get(application));
     }
 
@@ -238,7 +239,7 @@ final class RouteAssignment {
             List<RouteClaim> onPort = admitted.getOrDefault(port, List.of());
             int best =
                     onPort.stream().mapToInt(RouteAssignment::rightToPort).max().orElse(0);
-            Map<RouteSet.Kind, Claimant> firsts = new EnumMap<>(RouteSet.Kind.class);
+            Map<Route.Kind, Claimant> firsts = new EnumMap<>(Route.Kind.class);
             onPort.stream()
                     .filter(claim -> rightToPort(claim) == best)
                     .forEach(claim -> firsts.merge(
@@ -302,7 +303,7 @@ final class RouteAssignment {
         }
         Set<Integer> settled = new HashSet<>();
         for (RouteClaim claim : held) {
-            if (claim.kind() != RouteSet.Kind.HTTP || claim.paths().contains("/")) {
+            if (claim.kind() != Route.Kind.HTTP || claim.paths().contains("/")) {
                 settled.add(claim.port());
             }
         }
@@ -419,9 +420,8 @@ final class RouteAssignment {
         if (closed) {
             closedRoutes.putIfAbsent(
                     application,
-                    RouteSet.text(
-                            claim.kind(), claim.port(), host, claim.paths().get(0)));
-            application = claim.kind() == RouteSet.Kind.HTTP ? CLOSED : CLOSED_TLS;
+                    new Route(claim.kind(), claim.port(), host, claim.paths().get(0)));
+            application = claim.kind() == Route.Kind.HTTP ? CLOSED : CLOSED_TLS;
         }
         switch (claim.kind()) {
             case HTTP -> {
@@ -460,8 +460,7 @@ final class RouteAssignment {
         }
         losses.computeIfAbsent(claim.claimant().application(), name -> new LinkedHashMap<>())
                         .computeIfAbsent(
-                                obstacle,
-                                text -> new Loss(RouteSet.text(claim.kind(), claim.port(), host, paths.get(0))))
+                                obstacle, text -> new Loss(new Route(claim.kind(), claim.port(), host, paths.get(0))))
                         .count +=
                 paths.size();
     }
@@ -506,7 +505,7 @@ final class RouteAssignment {
                     String holder = other.claimant().application();
                     return Optional.of("application " + holder
                             + (other.claimant().rank().limited() ? " of another tenant" : " of the operator") + " has "
-                            + RouteSet.text(
+                            + new Route(
                                     other.kind(),
                                     other.port(),
                                     above,

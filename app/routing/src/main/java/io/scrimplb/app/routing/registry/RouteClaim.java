@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.membership.Claims;
 import java.util.List;
 
@@ -8,9 +9,9 @@ import java.util.List;
  *
  * @param paths at least one, without duplicates; only {@code /} where connections are forwarded instead of requests
  */
-record RouteClaim(int port, RouteSet.Kind kind, List<String> paths, Claimant claimant) {
+record RouteClaim(int port, Route.Kind kind, List<String> paths, Claimant claimant) {
     ListenPort listenPort() {
-        return kind.at(port);
+        return ListenPort.of(port, kind);
     }
 
     /**

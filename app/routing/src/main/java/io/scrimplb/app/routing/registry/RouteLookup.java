@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
@@ -23,7 +24,7 @@ final class RouteLookup {
     private static final List<String> ROOT = List.of("/");
 
     /** What one application has of a host. */
-    record Entry(RouteSet.Kind kind, List<String> paths, String application, boolean plain) {}
+    record Entry(Route.Kind kind, List<String> paths, String application, boolean plain) {}
 
     /**
      * @param url where clients end up, after a redirect to https
@@ -39,20 +40,20 @@ final class RouteLookup {
         for (ListenerSpec listener : spec.listeners()) {
             listeners.put(ListenPort.parse(listener.name()), listener);
             if (listener instanceof TcpListenerSpec tcp) {
-                add(tcp.name(), Claims.ANY_DOMAIN, new Entry(RouteSet.Kind.TCP, ROOT, tcp.upstream(), false));
+                add(tcp.name(), Claims.ANY_DOMAIN, new Entry(Route.Kind.TCP, ROOT, tcp.upstream(), false));
             } else if (listener instanceof UdpListenerSpec udp) {
-                add(udp.name(), Claims.ANY_DOMAIN, new Entry(RouteSet.Kind.UDP, ROOT, udp.upstream(), false));
+                add(udp.name(), Claims.ANY_DOMAIN, new Entry(Route.Kind.UDP, ROOT, udp.upstream(), false));
             }
         }
         spec.routes()
                 .forEach(route -> add(
                         route.listener(),
                         route.host(),
-                        new Entry(RouteSet.Kind.HTTP, route.pathPrefixes(), route.upstream(), route.plain())));
+                        new Entry(Route.Kind.HTTP, route.pathPrefixes(), route.upstream(), route.plain())));
         spec.tls()
                 .passthroughs()
                 .forEach(one -> add(
-                        one.listener(), one.host(), new Entry(RouteSet.Kind.PASSTHROUGH, ROOT, one.upstream(), false)));
+                        one.listener(), one.host(), new Entry(Route.Kind.PASSTHROUGH, ROOT, one.upstream(), false)));
     }
 
     private void add(String listener, String host, Entry entry) {
@@ -96,9 +97,9 @@ final class RouteLookup {
                 break;
             }
             if (entry != null) {
-                String url = RouteSet.url(entry.kind(), http != null && http.tls(), port.number(), host, path);
+                String url = new Route(entry.kind(), port.number(), host, path).url(http != null && http.tls());
                 boolean byDefault =
-                        entry.kind() == RouteSet.Kind.HTTP && above.equals(Claims.ANY_DOMAIN) && !host.equals(above);
+                        entry.kind() == Route.Kind.HTTP && above.equals(Claims.ANY_DOMAIN) && !host.equals(above);
                 return Optional.of(new Target(
                                 entry.application(),
                                 port,

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.Route.Kind;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.wire.WireLimits;
 import java.util.Collections;
@@ -15,26 +16,6 @@ import org.jspecify.annotations.Nullable;
  * hosts and paths would take a megabyte when spelled out. Immutable.
  */
 final class RouteSet {
-    /** What is forwarded. */
-    enum Kind {
-        /** Single requests. */
-        HTTP,
-        /** All connections to a port. */
-        TCP,
-        /** TLS connections by the requested name, without decrypting them. */
-        PASSTHROUGH,
-        /** All datagrams to a port. */
-        UDP;
-
-        boolean takesWholePort() {
-            return this == TCP || this == UDP;
-        }
-
-        ListenPort at(int number) {
-            return new ListenPort(number, this == UDP);
-        }
-    }
-
     /** The only host of routes that take a whole port. */
     static final String NO_HOST = "";
 
@@ -82,7 +63,7 @@ final class RouteSet {
     }
 
     ListenPort listenPort() {
-        return kind.at(port);
+        return ListenPort.of(port, kind);
     }
 
     /** In the order of the announcement. */
@@ -123,26 +104,6 @@ final class RouteSet {
         return kind.takesWholePort()
                 ? rights.allowsWholePort(port)
                 : isEmpty() || (rights.allowsPort(port) && hosts.stream().allMatch(rights::allowsDomain));
-    }
-
-    /** One route as messages and the status show it, such as {@code :443 shop.example.com/cart}. */
-    static String text(Kind kind, int port, String host, String path) {
-        return switch (kind) {
-            case HTTP -> ":" + port + " " + host + path;
-            case TCP -> ":" + port + " tcp";
-            case UDP -> ":" + port + " udp";
-            case PASSTHROUGH -> ":" + port + " " + host + " tls";
-        };
-    }
-
-    /** One route as a client would write it, such as {@code https://shop.example.com/cart}. */
-    static String url(Kind kind, boolean tls, int port, String host, String path) {
-        return switch (kind) {
-            case TCP -> "tcp://*:" + port;
-            case UDP -> "udp://*:" + port;
-            case PASSTHROUGH -> "tls://" + host + ":" + port;
-            case HTTP -> (tls ? "https://" : "http://") + host + (port == (tls ? 443 : 80) ? "" : ":" + port) + path;
-        };
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.scrimplb.app.core.certificates.TlsMaterial;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -116,7 +117,7 @@ final class RoutingTable {
     }
 
     /** The routes that an application has got. */
-    List<String> routes(String application) {
+    List<Route> routes(String application) {
         return applications.routes(application);
     }
 

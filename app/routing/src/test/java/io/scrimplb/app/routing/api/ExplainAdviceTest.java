@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.proxy.explain.Explanation;
 import io.scrimplb.proxy.explain.Explanation.Fate;
@@ -30,8 +31,8 @@ final class ExplainAdviceTest {
                 1,
                 List.of(),
                 List.of(
-                        new ApplicationStatus("blog", "http", List.of(":443 blog.example.com/"), List.of(), null),
-                        new ApplicationStatus("db", "tcp", List.of(":5432 tcp"), List.of(), null)),
+                        new ApplicationStatus("blog", "http", TestRoutes.of(":443 blog.example.com/"), List.of(), null),
+                        new ApplicationStatus("db", "tcp", TestRoutes.of(":5432 tcp"), List.of(), null)),
                 List.of(),
                 List.of(),
                 List.of(problems));

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.routing.control.ListenerStatus;
+import io.scrimplb.app.routing.registry.TestRoutes;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -16,7 +17,7 @@ class ServedRouteTest {
     @Test
     void routesAreShownAsClientsUseThem() {
         assertThat(ServedRoute.of(
-                        List.of(
+                        TestRoutes.of(
                                 ":443 shop.example.com/cart",
                                 ":80 */",
                                 ":8080 [2001:db8::1]/",

@@ -12,6 +12,7 @@ import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.Claims;
@@ -49,7 +50,7 @@ class StatusJsonTest {
                     new ApplicationStatus(
                             "blog",
                             "http",
-                            List.of(":80 a.example.com/"),
+                            TestRoutes.of(":80 a.example.com/"),
                             List.of(new EndpointStatus(
                                     "web-id1",
                                     "10.0.0.2:3000",

@@ -6,6 +6,7 @@ import io.scrimplb.app.core.process.LogLimiter;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.TestRoutes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -68,7 +69,7 @@ class LogLimiterTest {
     }
 
     private static ApplicationStatus application(String name) {
-        return new ApplicationStatus(name, "http", List.of(":80 *"), List.of(), null);
+        return new ApplicationStatus(name, "http", TestRoutes.of(":80 */"), List.of(), null);
     }
 
     /** Records all lines. */

@@ -23,6 +23,7 @@ import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.app.routing.registry.TestCluster;
+import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
@@ -170,7 +171,7 @@ class LeaseServiceTest {
         int port = RefusingAddress.portForLater();
         LeaseView dead = announce(request(port, Claims.UNLIMITED, "blog.test"));
         assertThat(dead.problems()).isEmpty();
-        assertThat(dead.routes()).containsExactly(":0 blog.test/");
+        assertThat(dead.routes()).containsExactly(TestRoutes.route(":0 blog.test/"));
         assertThat(dead.failure()).isEqualTo("connection refused");
         assertThat(dead.answered()).isEmpty();
 

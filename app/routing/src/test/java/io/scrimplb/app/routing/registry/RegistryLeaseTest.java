@@ -76,7 +76,7 @@ class RegistryLeaseTest {
         String id = announce(EXAMPLE_COM, "10.1.0.1", "10.1.0.1", http("blog", "blog.example.com", "bank.test"));
 
         assertThat(cluster.routes()).containsExactly("8080 blog.example.com / blog");
-        assertThat(status(id).routes()).containsExactly(":8080 blog.example.com/");
+        assertThat(status(id).routes()).containsExactly(TestRoutes.route(":8080 blog.example.com/"));
         assertThat(status(id).problems())
                 .singleElement()
                 .asString()

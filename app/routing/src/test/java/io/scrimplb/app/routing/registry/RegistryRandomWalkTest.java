@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.registry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
@@ -153,7 +154,7 @@ class RegistryRandomWalkTest {
 
     /** An application with live endpoints keeps a route while it claims it and the port stays HTTP. */
     private static void checkOwners(TestCluster cluster, ProxySpec spec, Map<String, String> owners, String context) {
-        Map<String, Set<String>> stillClaimed = new HashMap<>();
+        Map<String, Set<Route>> stillClaimed = new HashMap<>();
         Set<String> inSight = cluster.registry.status().members().stream()
                 .filter(member -> member.condition() != MemberStatus.Condition.AWAY)
                 .map(MemberStatus::handle)

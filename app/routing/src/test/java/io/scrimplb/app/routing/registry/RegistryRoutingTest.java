@@ -309,7 +309,7 @@ class RegistryRoutingTest {
                         .isSameAs(cluster.registry.spec().routes().get(0).pathPrefixes()));
         assertThat(cluster.registry.status().applications().get(0).routes())
                 .hasSize(3200)
-                .contains(":8080 d99/p31")
+                .contains(TestRoutes.route(":8080 d99/p31"))
                 .doesNotHaveDuplicates();
     }
 

@@ -69,7 +69,7 @@ final class RegistryUdpTest {
         assertThat(problems()).isEmpty();
         assertThat(cluster.registry.status().applications())
                 .flatExtracting(ApplicationStatus::routes)
-                .containsExactlyInAnyOrder(":8053 tcp", ":8053 udp", ":8080 udp");
+                .containsExactlyInAnyOrderElementsOf(TestRoutes.of(":8053 tcp", ":8053 udp", ":8080 udp"));
     }
 
     @Test

@@ -110,10 +110,13 @@ class CertificateMonitorTest {
 
     @Test
     void aMessageBringsOnlyNamesAndNoMoreThanTheLimit() {
-        assertThat(ServedName.listOf(message("*", "10.0.0.1", "[::1]", "a b")
-                        .add(":70000 a.test/")
-                        .add(":443 passed.test tls")))
-                .isEmpty();
+        var invalid = message("*", "10.0.0.1", "[::1]", "a b", "a.".repeat(125) + "test")
+                .add("a.test");
+        invalid.addObject().put("host", "a.test").put("port", 70_000);
+        invalid.addObject().put("host", "a.test").put("port", -1);
+        invalid.addObject().put("host", "a.test");
+        invalid.addObject().putNull("host").put("port", 443);
+        assertThat(ServedName.listOf(invalid)).isEmpty();
         String[] many = IntStream.range(0, 300).mapToObj(i -> i + "a.test").toArray(String[]::new);
         assertThat(ServedName.listOf(message(many))).hasSize(ServedName.MAX_NAMES);
     }

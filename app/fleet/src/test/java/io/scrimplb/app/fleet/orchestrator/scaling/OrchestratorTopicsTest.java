@@ -17,7 +17,7 @@ class OrchestratorTopicsTest {
 heartbeat|["blog"]
 vitals|{"capacity":true,"ready":false,"figures":{"/cpu":12.5}}
 which-names|{}
-names|[":443 a.test/"]
+names|[{"host":"a.test","port":443}]
 retire|["id"]
 report|{"id":{"capacity":false,"ready":true,"figures":{}}}
 beat|{"rank":"WRITER","ledger":{"term":2,"serial":7,"machines":[],"failures":{"blog":1},"balancers":["a@b"]}}""")

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.proxy.spec.PassthroughSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
 import java.util.AbstractList;
@@ -13,18 +14,18 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The routes of an application as the status shows them, one text for each host and path. The texts are made on demand,
- * because they would need more memory than the routes. Immutable.
+ * The routes of an application as the status shows them, one for each host and path. They are made on demand,
+ * because they would need more memory than the {@link RouteSpec}s, which share their lists of paths. Immutable.
  */
-final class RouteTexts extends AbstractList<String> implements RandomAccess {
-    static final RouteTexts NONE = new RouteTexts(List.of(), List.of());
+final class RouteList extends AbstractList<Route> implements RandomAccess {
+    static final RouteList NONE = new RouteList(List.of(), List.of());
 
-    private final List<String> connections;
+    private final List<Route> connections;
     private final List<RouteSpec> routes;
-    /** Number of texts up to and including each route. */
+    /** Number of routes up to and including each spec. */
     private final int[] ends;
 
-    RouteTexts(List<String> connections, List<RouteSpec> routes) {
+    RouteList(List<Route> connections, List<RouteSpec> routes) {
         this.connections = List.copyOf(connections);
         this.routes = List.copyOf(routes);
         ends = new int[routes.size()];
@@ -35,17 +36,17 @@ final class RouteTexts extends AbstractList<String> implements RandomAccess {
         }
     }
 
-    /** The texts of the ports and hosts whose connections an application gets, by application. */
-    static Map<String, List<String>> connections(RouteAssignment assignment, Map<ListenPort, PortUsage> ports) {
-        Map<String, List<String>> connections = new HashMap<>();
+    /** The routes of the ports and hosts whose connections an application gets, by application. */
+    static Map<String, List<Route>> connections(RouteAssignment assignment, Map<ListenPort, PortUsage> ports) {
+        Map<String, List<Route>> connections = new HashMap<>();
         ports.forEach((port, usage) -> usage.wholeHolder()
                 .ifPresent(holder -> connections
                         .computeIfAbsent(holder, name -> new ArrayList<>())
-                        .add(RouteSet.text(RouteSet.whole(port).kind(), port.number(), RouteSet.NO_HOST, "/"))));
+                        .add(Route.wholePort(port.number(), port.udp()))));
         for (PassthroughSpec passed : assignment.passthroughs()) {
             connections
                     .computeIfAbsent(passed.upstream(), name -> new ArrayList<>())
-                    .add(":" + passed.listener() + " " + passed.host() + " tls");
+                    .add(new Route(Route.Kind.PASSTHROUGH, Integer.parseInt(passed.listener()), passed.host(), ""));
         }
         return connections;
     }
@@ -56,19 +57,23 @@ final class RouteTexts extends AbstractList<String> implements RandomAccess {
     }
 
     @Override
-    public String get(int index) {
+    public Route get(int index) {
         if (index < connections.size()) {
             return connections.get(index);
         }
-        int text = index - connections.size();
-        int found = Arrays.binarySearch(ends, text);
+        int position = index - connections.size();
+        int found = Arrays.binarySearch(ends, position);
         int route = found >= 0 ? found + 1 : -found - 1;
-        if (text < 0 || route >= ends.length) {
+        if (position < 0 || route >= ends.length) {
             throw new IndexOutOfBoundsException("no route " + index + " of " + size());
         }
         RouteSpec spec = routes.get(route);
-        int path = text - (route == 0 ? 0 : ends[route - 1]);
-        return ":" + spec.listener() + " " + spec.host() + spec.pathPrefixes().get(path);
+        int path = position - (route == 0 ? 0 : ends[route - 1]);
+        return new Route(
+                Route.Kind.HTTP,
+                Integer.parseInt(spec.listener()),
+                spec.host(),
+                spec.pathPrefixes().get(path));
     }
 
     @Override
