@@ -181,6 +181,11 @@ class ApiRecordingIT {
         Files.writeString(directory.resolve("lb.json"), filledIn(BALANCER));
         Files.writeString(directory.resolve("backend.json"), filledIn(BACKEND));
         launch("lb", "lb").start().awaitLog("load balancer ready");
+        // The load balancer of another test may have the default port for a while.
+        Waiting.until(
+                "the default port is open",
+                () -> !request("GET problems", TOKEN).body().contains("taken by another program")
+                        && !request("GET listeners", TOKEN).body().contains("\"bound\":false"));
         launch("backend", "backend", "--join", filledIn("127.0.0.1:<cluster>")).start();
         Waiting.until(
                 "the applications are routed",
