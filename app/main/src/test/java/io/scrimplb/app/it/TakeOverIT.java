@@ -68,6 +68,9 @@ class TakeOverIT {
                 "the other one is rolled back",
                 () -> api("applications").findValuesAsText("state").contains("rolled-back"));
         assertThat(visit("old")).as("the filter of a document").endsWith("403");
+        assertThat(curl("-w", "%{http_code}", "--connect-to", "::127.0.0.1:", "https://shop.example.com:41443/staff"))
+                .as("a protected path below an open one")
+                .endsWith("403");
         assertThat(api("config/static-backends/old").path("balance").asText()).isEqualTo("sticky");
         assertThat(api("config/applications/old/revisions").path("revisions")).hasSize(2);
         // The authority does not run.
