@@ -60,10 +60,10 @@ public record ApplicationOptions(
     }
 
     /**
-     * What load balancers have to know about a directory or Unix socket in order to protect it.
+     * What load balancers have to know about a directory, a Unix socket or the program behind a child in order to protect it.
      *
-     * @param id equal for applications that serve the same directory or socket; does not reveal its path
-     * @param substitutes the names of the index files, and the path of the fallback; at most {@link #MAX_SUBSTITUTES}
+     * @param id equal for applications that serve the same directory, socket or program; does not reveal its path
+     * @param substitutes the names of the index files, and the path of the fallback, or the rewrites of a child; at most {@link #MAX_SUBSTITUTES}
      */
     public record Content(String id, List<String> substitutes) {
         public static final int MAX_SUBSTITUTES = 32;

@@ -167,7 +167,7 @@ record CompiledUpstream(
                 before == null ? new RetryBudget() : before.upstream.retries(),
                 levelsBelow,
                 filters,
-                specs.isEmpty() && before != null ? before.upstream.substitutes() : substitutes(specs));
+                substitutes(specs));
         return new CompiledUpstream(
                 wanted, upstream, filters, Map.copyOf(checks), cursor, since, List.copyOf(problems));
     }
@@ -211,7 +211,15 @@ record CompiledUpstream(
             Compressors.loadLibraries();
         }
         try {
-            return FilterChain.compile(wanted.name(), wanted.filters(), before == null ? null : before.filters, rates);
+            List<EndpointSpec> children = wanted.endpoints().stream()
+                    .filter(endpoint -> endpoint.child().isPresent())
+                    .toList();
+            return FilterChain.compile(
+                    wanted.name(),
+                    wanted.filters(),
+                    substitutes(children),
+                    before == null ? null : before.filters,
+                    rates);
         } catch (IllegalArgumentException e) {
             problems.add(new SpecProblem(
                     SpecProblem.Kind.UPSTREAM,

@@ -71,6 +71,11 @@ public final class Endpoint {
         return content;
     }
 
+    /** Whether it understands {@link LocalContent#QUESTION}. Any other endpoint would execute such a request. */
+    public boolean hasSubstitutes() {
+        return content.isPresent() && !content.get().substitutes().isEmpty();
+    }
+
     /** Whether both are on the same host, and have the same port, directory or Unix socket there. */
     public boolean isSameProgramAs(Endpoint other) {
         InetAddress host = address().getAddress();

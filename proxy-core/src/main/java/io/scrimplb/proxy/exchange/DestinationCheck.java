@@ -15,10 +15,12 @@ import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.routing.RouteTable;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.proxy.upstream.Upstream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -29,9 +31,17 @@ import org.jspecify.annotations.Nullable;
  * a sibling: the application that has the route for the destination, if it leads to the same program. As with a condition, a sibling's
  * protection also covers its paths in another case, and their {@linkplain RequestPath#aliases aliases}.
  *
+ * <p>The rewrites of a child in a tree count as substitutes of that endpoint, like its index files.
+ *
  * <p>One for each such request; used on its event loop.
  */
 final class DestinationCheck {
+    /** The status of an answer to {@link LocalContent#QUESTION}. */
+    static final int ANSWER_STATUS = 204;
+
+    /** Paths in such an answer that are checked, and so may be used: one for each of the 16 levels below, and a file. */
+    private static final int MAX_ANSWERED_PATHS = 17;
+
     private static final Duration QUESTION_TIMEOUT = Duration.ofSeconds(30);
 
     /** Segments of the longest prefix under which a sibling is looked for. Each costs a look-up for every reading of a destination. */
@@ -55,24 +65,39 @@ final class DestinationCheck {
     /** The path that the application gets, percent-encoded. */
     private final String forwarded;
 
+    /** The host that a rewrite gives the application; null for the client's. */
+    private final @Nullable String rewrittenHost;
+
     /** The filters that the request has to pass, each once. */
     private final List<RequestFilter> filters = new ArrayList<>();
 
     private int passed;
 
-    private DestinationCheck(Route route, RouteTable routes, ParsedRequest request, RequestPath path) {
+    /** The applications of the latest snapshot while the answer to a {@link FileQuestion} is checked; else empty. */
+    private Map<String, Upstream> latest = Map.of();
+
+    private DestinationCheck(
+            Route route, RouteTable routes, ParsedRequest request, RequestPath path, @Nullable String rewrittenHost) {
+        this.rewrittenHost = rewrittenHost;
         this.route = route;
         this.routes = routes;
         this.forwarded = path.text();
         add(protectionOf(path, request));
         List<String> substitutes = route.upstream().substitutes();
-        if (substitutes.size() > MAX_PREDICTED_SUBSTITUTES
+        if (route.upstream().hasUnknownSubstitutes()) {
+            // The substitutes cannot be predicted, so the endpoint may use only those that it names when it is asked.
+            if (hostHasProtection(request.head())) {
+                filters.add(new FileQuestion());
+            }
+        } else if (substitutes.size() > MAX_PREDICTED_SUBSTITUTES
                 || substitutes.stream().anyMatch(name -> mayBeProtected(name, path, request))) {
             filters.add(new FileQuestion());
-        } else if (route.upstream().hasUnknownSubstitutes() && hostHasProtection(request.head())) {
-            // The request may wait for an endpoint, whose substitutes are not known yet.
-            request.editRequest(NO_SUBSTITUTE);
         }
+    }
+
+    /** The reply of a child to a request that would end up at a path which its parent has not checked. Another child may serve it. */
+    static LocalReply notCheckedByParent() {
+        return DeclineReason.UNTOUCHED.mark(LocalReply.NO_ENDPOINT);
     }
 
     private boolean hostHasProtection(RequestHead head) {
@@ -93,13 +118,18 @@ final class DestinationCheck {
                 !route.upstream().substitutes().isEmpty() || route.upstream().hasUnknownSubstitutes();
         RequestHead head = request.head();
         boolean needed = own != null && own.protectsSomePaths() && (mayHaveSubstitutes || own.rewritesPaths());
-        boolean mayReachSibling = mayHaveSubstitutes || rewritten != null
-                ? routes.isDivided(head)
+        boolean mayReachSibling = mayHaveSubstitutes || rewritten != null || request.fromParent()
+                ? routes.mayHaveProtectedPart(head)
                 : routes.mayResembleProtectedPath(head);
         if (!needed && !mayReachSibling) {
             return null;
         }
-        return new DestinationCheck(route, routes, request, rewritten == null ? head.path() : rewritten);
+        return new DestinationCheck(
+                route,
+                routes,
+                request,
+                rewritten == null ? head.path() : rewritten,
+                target == null ? null : target.host());
     }
 
     /** The next filter that the request has to pass; null if it may be forwarded. */
@@ -120,8 +150,9 @@ final class DestinationCheck {
     /** The filters that protect a destination, except those that the request has passed on its route. */
     private List<RequestFilter> protectionOf(RequestPath destination, ParsedRequest request) {
         List<RequestFilter> found = new ArrayList<>();
-        if (route.filters() != null) {
-            route.filters().addSkippedProtection(request, destination, found);
+        FilterChain own = upstreamOf(route).filters();
+        if (own != null) {
+            own.addSkippedProtection(request, destination, found);
         }
         RequestHead head = request.head();
         if (!routes.isDivided(head)) {
@@ -179,10 +210,17 @@ final class DestinationCheck {
         if (isOwn(other)) {
             return false;
         }
-        return other.upstream().endpoints().isEmpty()
-                        || route.upstream().endpoints().isEmpty()
+        Upstream own = upstreamOf(route);
+        Upstream ofOther = upstreamOf(other);
+        return ofOther.endpoints().isEmpty() || own.endpoints().isEmpty()
                 ? isOwn(ofSite)
-                : other.upstream().sharesProgramWith(route.upstream());
+                : ofOther.sharesProgramWith(own);
+    }
+
+    /** The application of a route. If it had no endpoint when the request began, it may have returned while the request waited. */
+    private Upstream upstreamOf(Route of) {
+        Upstream upstream = of.upstream();
+        return upstream.endpoints().isEmpty() ? latest.getOrDefault(upstream.name(), upstream) : upstream;
     }
 
     private boolean isOwn(@Nullable Route other) {
@@ -208,8 +246,9 @@ final class DestinationCheck {
     }
 
     /**
-     * Asks the endpoint which file would answer, because only the endpoint sees the disk. The request then names that file, and the
-     * endpoint uses no other substitute, even if its disk has changed or another endpoint gets the request.
+     * Asks the endpoint which substitutes would answer, because only a file server sees its disk, and only a child knows its filters. The
+     * request then names these substitutes, and the endpoint uses no others, even if it has changed or another endpoint gets the request.
+     * If the application has no endpoint, the question waits for one.
      */
     private final class FileQuestion implements RequestFilter {
         @Override
@@ -218,38 +257,76 @@ final class DestinationCheck {
         }
 
         @Override
-        public @Nullable LocalReply apply(FilteredRequest request) {
-            List<HttpHeader> headers = List.of(
-                    new HttpHeader("Host", "localhost"),
-                    new HttpHeader(LocalContent.FILE_HEADER, LocalContent.QUESTION));
-            ParsedRequest.of(request)
-                    .ask(
-                            new Subrequest(route.upstream().name(), forwarded, headers, true, QUESTION_TIMEOUT, 0),
-                            answer -> resumed -> allow(answer, ParsedRequest.of(resumed)));
+        public @Nullable LocalReply apply(FilteredRequest filtered) {
+            FilterRunner request = (FilterRunner) filtered;
+            RequestHead head = request.head();
+            Upstream upstream = route.upstream();
+            // A child does not let a request without a body wait, but gives it back to its parent.
+            boolean waits = upstream.endpoints().isEmpty() && (!request.fromParent() || head.hasBody());
+            if (request.hasResponder() || (upstream.substitutes().isEmpty() && !waits)) {
+                request.editRequest(NO_SUBSTITUTE);
+                return null;
+            }
+            request.ask(
+                    new Subrequest(
+                            upstream.name(),
+                            forwarded,
+                            headers(request),
+                            true,
+                            QUESTION_TIMEOUT.plus(upstream.limits().maxWait()),
+                            0),
+                    head.text(0, head.methodEnd),
+                    answer -> resumed -> allow(answer, (FilterRunner) resumed));
             return null;
         }
 
-        private @Nullable LocalReply allow(LocalReply answer, ParsedRequest request) {
+        /** The headers that the endpoint would get, because a rewrite may depend on them. */
+        private List<HttpHeader> headers(FilterRunner request) {
+            RequestHead head = request.head();
+            List<HttpHeader> sent =
+                    head.lines.toList(line -> RequestWriter.passes(head.lines.kind[line], request.trusted()));
+            List<HttpHeader> headers = new ArrayList<>(request.requestEdits().applyTo(sent, name -> false));
+            headers.removeIf(header -> header.is(LocalContent.FILE_HEADER));
+            headers.add(new HttpHeader(LocalContent.FILE_HEADER, LocalContent.QUESTION));
+            String host = rewrittenHost == null ? head.text(head.authorityStart, head.authorityEnd) : rewrittenHost;
+            headers.add(new HttpHeader("Host", host.isEmpty() ? "localhost" : host));
+            return headers;
+        }
+
+        private @Nullable LocalReply allow(LocalReply answer, FilterRunner request) {
             if (answer.cause() == ErrorCause.NO_ENDPOINT) {
                 // The question has already waited for as long as the request may.
-                return LocalReply.NO_ENDPOINT;
+                return request.fromParent() ? DeclineReason.UNTOUCHED.mark(answer) : answer;
             }
-            String file = HttpHeader.first(answer.headers(), LocalContent.FILE_HEADER)
-                    .filter(named -> named.startsWith("/"))
-                    .orElse(null);
-            if (file == null) {
-                request.editRequest(NO_SUBSTITUTE);
-            } else {
-                request.editRequest(HeaderEdit.set(LocalContent.FILE_HEADER, file));
-                add(protectionOf(RequestPath.of(file), request));
+            List<String> paths = answer.headers().stream()
+                    .filter(header -> answer.status() == ANSWER_STATUS && header.is(LocalContent.FILE_HEADER))
+                    .map(HttpHeader::value)
+                    .filter(path -> path.startsWith("/") && !path.contains(" "))
+                    .limit(MAX_ANSWERED_PATHS)
+                    .toList();
+            if (!paths.stream().allMatch(path -> LocalContent.allows(request.checkedByParent(), path))) {
+                return notCheckedByParent();
             }
+            request.editRequest(
+                    paths.isEmpty()
+                            ? NO_SUBSTITUTE
+                            : HeaderEdit.set(LocalContent.FILE_HEADER, String.join(" ", paths)));
+            latest = request.latestUpstreams();
+            if (route.upstream().endpoints().isEmpty()) {
+                // Only now is it known which applications are siblings.
+                add(protectionOf(RequestPath.of(forwarded), request));
+            }
+            paths.forEach(path -> add(protectionOf(RequestPath.of(path), request)));
+            latest = Map.of();
             return null;
         }
 
         @Override
         public @Nullable LocalReply preview(FilteredRequest request) {
-            ParsedRequest.of(request)
-                    .explain(() -> "if an index file or the fallback answers, the filters for that file apply too");
+            String substitute = route.upstream().levelsBelow() > 0
+                    ? "if a child leads the request to another path, the filters for that path"
+                    : "if an index file or the fallback answers, the filters for that file";
+            ParsedRequest.of(request).explain(() -> substitute + " apply too");
             return null;
         }
     }

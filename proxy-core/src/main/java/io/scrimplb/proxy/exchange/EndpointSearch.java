@@ -140,7 +140,7 @@ public final class EndpointSearch {
 
     /** Gives the request to an endpoint. Prefers the connection that is bound to the client's, on which it may be logged in. */
     void start(@Nullable BoundConnections bound, RequestFacts facts) {
-        EndpointStream kept = takeBound(bound);
+        EndpointStream kept = facts.isQuestion ? null : takeBound(bound);
         if (kept == null) {
             next();
         } else {
@@ -259,6 +259,11 @@ public final class EndpointSearch {
     }
 
     private void use(Endpoint endpoint) {
+        if (exchange.facts().isQuestion && !endpoint.hasSubstitutes()) {
+            attempt.end(Outcome.ABANDONED);
+            exchange.reply(LocalReply.of(DestinationCheck.ANSWER_STATUS));
+            return;
+        }
         long maxIdleNanos = request.repeatable() ? EndpointConnections.ANY_AGE : FRESH_NANOS;
         EndpointStream idle = needsNew ? null : connections().reuse(endpoint, exchange, maxIdleNanos);
         if (idle == null) {

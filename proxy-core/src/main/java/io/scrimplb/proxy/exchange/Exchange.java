@@ -103,13 +103,14 @@ public final class Exchange {
     }
 
     /** Starts with a request of a filter, which has no body and needs no route. Its forwarding headers count. */
-    void beginAt(Upstream upstream, ClientStream from, RequestHead head) {
+    void beginAt(Upstream upstream, ClientStream from, RequestHead head, boolean isQuestion) {
         client = from;
         snapshot = resources.context().snapshot();
         trusted = true;
         endpoint = null;
         facts.take(head, resources.requestIds());
         facts.logged = new LogFilter(false, 0);
+        facts.isQuestion = isQuestion;
         progress.begin(now());
         accounting.begin(from, head, facts, now(), TrustedNetworks.NONE);
         accounting.counters(null, upstream);
@@ -171,7 +172,10 @@ public final class Exchange {
         // The endpoint may turn out to speak either version of HTTP. The body then gets its chunks when it is sent.
         request.begin(head, responder == null && upstream.connection().protocol() == EndpointProtocol.HTTP);
         request.limit(facts);
-        search.begin(upstream, snapshot().connectTimeout(upstream), from.peer(), from.listener(), head.hasBody());
+        // A question must not use up an endpoint's turn, or the requests that follow would all go to the other
+        // endpoints.
+        Upstream among = facts.isQuestion ? upstream.copy() : upstream;
+        search.begin(among, snapshot().connectTimeout(upstream), from.peer(), from.listener(), head.hasBody());
         search.describe(head, proxies());
         facts.inTree(from, upstream, forwardedClient(), trusted);
         try {

@@ -12,6 +12,7 @@ import io.scrimplb.proxy.filter.ResponseStage;
 import io.scrimplb.proxy.filter.RewrittenTarget;
 import io.scrimplb.proxy.filter.Subrequest;
 import io.scrimplb.proxy.http.ForwardedClient;
+import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.IdentityHeaders.Sender;
 import io.scrimplb.proxy.http.LocalReply;
@@ -22,12 +23,16 @@ import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.routing.RouteTable;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.CompressSpec;
+import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.tls.ClientCertificate;
 import io.scrimplb.proxy.tls.TlsSession;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -39,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FilterRunner extends ParsedRequest {
     private static final String TOO_LATE = "a FilteredRequest is used after its filter has returned";
+    private static final String FILE_HEADER = LocalContent.FILE_HEADER.toLowerCase(Locale.ROOT);
 
     private final ExchangeResources resources;
     private final Loop loop;
@@ -173,7 +179,8 @@ final class FilterRunner extends ParsedRequest {
         Route found = route;
         LocalReply own = reply;
         HeldRequest waiting = held;
-        passing.counts(found == null ? unrouted() : found.counters(), found);
+        RequestCounters counters = found == null ? unrouted() : found.counters();
+        passing.counts(facts().isQuestion ? null : counters, found);
         clear();
         if (waiting != null) {
             passing.hold(waiting);
@@ -192,15 +199,49 @@ final class FilterRunner extends ParsedRequest {
             return false;
         }
         FilterChain filters = found.filters();
+        if (LocalContent.QUESTION.equals(checkedByParent())) {
+            return passesAsQuestion(found);
+        }
         return (filters == null || passes(filters, 0)) && passesDestination(found);
+    }
+
+    /** The request's {@link LocalContent#FILE_HEADER} if it comes from a parent; else null. */
+    @Nullable
+    String checkedByParent() {
+        return fromParent() ? head().firstValue(FILE_HEADER) : null;
+    }
+
+    /** Tells a parent the result of the rewrites. Returns whether the question goes on to an endpoint, which adds its own answer. */
+    private boolean passesAsQuestion(Route found) {
+        facts().isQuestion = true;
+        log(new LogFilter(false, 0));
+        reply = found.filters() == null ? null : found.filters().applyRewrites(this);
+        String path = rewrittenPath();
+        if (path != null) {
+            editResponse(HeaderEdit.add(LocalContent.FILE_HEADER, path));
+        }
+        return reply == null;
+    }
+
+    private @Nullable String rewrittenPath() {
+        RewrittenTarget target = facts().rewritten;
+        return target == null || target.path() == null ? null : target.path().text();
     }
 
     /** Begins or continues the {@link DestinationCheck} of a request that has passed the filters of its route. */
     private boolean passesDestination(Route found) {
         RequestFacts known = facts();
         if (known.destination == null) {
-            RouteTable routes =
-                    Objects.requireNonNull(snapshot().routes(stream().listener()));
+            String checked = checkedByParent();
+            String path = checked == null ? null : rewrittenPath();
+            if (path != null && !LocalContent.allows(checked, path)) {
+                reply = DestinationCheck.notCheckedByParent();
+                return false;
+            }
+            RouteTable ofClients = fromParent() ? snapshot().protectedRoutesAround(found, head()) : null;
+            RouteTable routes = ofClients != null
+                    ? ofClients
+                    : Objects.requireNonNull(snapshot().routes(stream().listener()));
             known.destination = DestinationCheck.of(found, routes, this, known.rewritten);
         }
         DestinationCheck check = known.destination;
@@ -399,13 +440,28 @@ final class FilterRunner extends ParsedRequest {
 
     @Override
     public void ask(Subrequest question, Function<LocalReply, RequestFilter> then) {
+        ask(question, null, then);
+    }
+
+    /** @param askedMethod see {@link SubrequestStream} */
+    void ask(Subrequest question, @Nullable String askedMethod, Function<LocalReply, RequestFilter> then) {
         CompletableFuture<LocalReply> answer = new CompletableFuture<>();
-        var asking =
-                new SubrequestStream(resources, question, stream(), client(), facts().requestId(), answer::complete);
+        var asking = new SubrequestStream(
+                resources, question, askedMethod, stream(), client(), facts().requestId(), answer::complete);
         HeldRequest waiting = suspend(asking::abort);
         waiting.awaits(asking);
         var unused = answer.thenAccept(result -> waiting.resume(then.apply(result)));
         loop.executor().execute(() -> resources.guarded(asking::begin));
+    }
+
+    /** Whether a responder answers the request instead of an endpoint. */
+    boolean hasResponder() {
+        return facts().responder != null;
+    }
+
+    /** The applications of the latest snapshot, which may be newer than the snapshot of the request. */
+    Map<String, Upstream> latestUpstreams() {
+        return resources.context().snapshot().upstreams();
     }
 
     private ClientStream stream() {

@@ -56,6 +56,9 @@ public final class RequestFacts {
     @Nullable
     DestinationCheck destination;
 
+    /** Whether the request only asks where it would end up. It has skipped the filters, so no application may execute it. */
+    boolean isQuestion;
+
     /** Limit for the body, set by filters. */
     long maxBodyBytes;
 
@@ -133,6 +136,7 @@ public final class RequestFacts {
         responseEdits.clear();
         maxBodyBytes = Long.MAX_VALUE;
         fromParent = false;
+        isQuestion = false;
         treeClient = null;
         forwardedClient = null;
         logged = LogFilter.ALL;

@@ -40,6 +40,7 @@ final class SubrequestStream implements ClientStream, Sweepable {
     private final int maxBodyBytes;
     private final ListenerHandle listener;
     private final ClientPeer peer;
+    private final boolean isQuestion;
 
     private final Consumer<LocalReply> done;
 
@@ -57,12 +58,14 @@ final class SubrequestStream implements ClientStream, Sweepable {
     private boolean over;
 
     /**
+     * @param askedMethod the method of the request about which a {@linkplain RequestFacts#isQuestion question} asks; null for a plain GET
      * @param client the address that the upstream learns
      * @param done called exactly once
      */
     SubrequestStream(
             ExchangeResources resources,
             Subrequest request,
+            @Nullable String askedMethod,
             ClientStream from,
             InetAddress client,
             String requestId,
@@ -71,7 +74,8 @@ final class SubrequestStream implements ClientStream, Sweepable {
         this.upstreamName = request.upstream();
         this.timeout = request.timeout();
         this.maxBodyBytes = request.maxBodyBytes();
-        this.unsent = head(request, requestId);
+        this.isQuestion = askedMethod != null;
+        this.unsent = head(askedMethod == null ? "GET" : askedMethod, request, requestId);
         // A listener for parents would choose the version, and leave retries to the parent.
         this.listener =
                 new ListenerHandle(from.listener().name(), from.listener().counters());
@@ -109,12 +113,15 @@ final class SubrequestStream implements ClientStream, Sweepable {
         loop.addToSweep(this);
         Exchange begun = resources.takeExchange();
         exchange = begun;
-        begun.beginAt(upstream, this, head);
+        begun.beginAt(upstream, this, head, isQuestion);
     }
 
-    private static byte[] head(Subrequest request, String requestId) {
-        StringBuilder text =
-                new StringBuilder(1024).append("GET ").append(request.target()).append(" HTTP/1.1\r\n");
+    private static byte[] head(String method, Subrequest request, String requestId) {
+        StringBuilder text = new StringBuilder(1024)
+                .append(method)
+                .append(' ')
+                .append(request.target())
+                .append(" HTTP/1.1\r\n");
         request.headers().forEach(header -> text.append(header).append("\r\n"));
         if (!request.mayPassProxy()) {
             text.append(CdnLoop.usedUp());

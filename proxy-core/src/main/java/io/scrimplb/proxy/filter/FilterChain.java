@@ -45,7 +45,7 @@ public final class FilterChain {
     static final int MAX_REWRITTEN_PATHS = 4096;
 
     /** What remains for a request that has passed all filters of its route. A route without filters has null instead. */
-    public static final FilterChain EMPTY = new FilterChain(List.of(), List.of());
+    public static final FilterChain EMPTY = new FilterChain(List.of(), List.of(), List.of());
 
     /** Stands for each answer that closes a path. Its status and text do not matter to the application. */
     private static final FilterSpec CLOSED = new RespondSpec(403, "", RespondSpec.PLAIN_TEXT, "");
@@ -69,7 +69,8 @@ public final class FilterChain {
     private final boolean rewritesPaths;
 
     /** @param specs one for each filter, or none at all */
-    private FilterChain(List<RequestFilter> filters, List<FilterSpec> specs) {
+    private FilterChain(
+            List<RequestFilter> filters, List<FilterSpec> specs, List<ConditionalFilter.PrefixRewrite> rewrites) {
         for (int i = 0; i < specs.size(); i++) {
             FilterSpec spec = specs.get(i);
             RequestFilter filter = filters.get(i);
@@ -87,7 +88,7 @@ public final class FilterChain {
             }
         }
         this.filters = filters.toArray(RequestFilter[]::new);
-        this.rewrites = prefixRewrites(specs);
+        this.rewrites = List.copyOf(rewrites);
         this.readsPath = filters.stream().anyMatch(RequestFilter::readsPath);
         this.rewritesPaths = specs.stream()
                 .anyMatch(spec -> spec.unconditional() instanceof RewriteSpec rewrite
@@ -96,30 +97,38 @@ public final class FilterChain {
 
     /** Returns null if there are no filters. */
     public static @Nullable FilterChain of(List<RequestFilter> filters) {
-        return filters.isEmpty() ? null : new FilterChain(filters, List.of());
+        return filters.isEmpty() ? null : new FilterChain(filters, List.of(), List.of());
     }
 
     /** The same for an application without a name. */
     public static @Nullable FilterChain compile(
             List<FilterSpec> specs, @Nullable FilterChain before, ClientRates rates) {
-        return compile("", specs, before, rates);
+        return compile("", specs, List.of(), before, rates);
     }
 
     /**
      * Creates the filters of a route, one for each spec. Equal specs share no state.
      *
      * @param application its name, by which load balancers recognise each other's rate limits
+     * @param ofChildren the substitutes of its endpoints that are children in a tree; see {@link ChildRewrites}
      * @param before the previous filters of the same application
      * @param rates for rate limits
      * @return null if there are none
      * @throws IllegalArgumentException if a spec is not valid; the message says why
      */
     public static @Nullable FilterChain compile(
-            String application, List<FilterSpec> specs, @Nullable FilterChain before, ClientRates rates) {
+            String application,
+            List<FilterSpec> specs,
+            List<String> ofChildren,
+            @Nullable FilterChain before,
+            ClientRates rates) {
         List<FilterSpec> ordered = specs.stream()
                 .sorted(Comparator.comparingInt(FilterChain::phase))
                 .toList();
         List<ConditionalFilter.PrefixRewrite> rewrites = prefixRewrites(ordered);
+        if (!ofChildren.isEmpty()) {
+            rewrites.addAll(ChildRewrites.read(ofChildren, ordered.stream().anyMatch(FilterChain::protectsPaths)));
+        }
         checkSize(ordered, rewrites.size());
         List<RequestFilter> filters = new ArrayList<>(specs.size());
         Map<FilterSpec, Integer> seen = new HashMap<>();
@@ -134,7 +143,7 @@ public final class FilterChain {
                             ? new ConditionalFilter(conditional, filter, rewrites)
                             : filter);
         }
-        return filters.isEmpty() ? null : new FilterChain(filters, ordered);
+        return filters.isEmpty() ? null : new FilterChain(filters, ordered, rewrites);
     }
 
     /** Tells equal filters apart, in the same way at all load balancers. */
@@ -154,7 +163,14 @@ public final class FilterChain {
                 rewrites.add(new ConditionalFilter.PrefixRewrite(new RewriteFilter(rewrite), !ofSomePaths));
             }
         }
-        return List.copyOf(rewrites);
+        return rewrites;
+    }
+
+    private static boolean protectsPaths(FilterSpec spec) {
+        return spec.protection() != FilterSpec.Protection.NONE
+                && spec instanceof ConditionalSpec conditional
+                && (conditional.when().readsPath()
+                        || conditional.unless().stream().anyMatch(Condition::readsPath));
     }
 
     /** An answer must not skip a filter that protects or limits, whoever has added that one. */
@@ -280,7 +296,7 @@ public final class FilterChain {
 
     /** Refuses all requests, because a filter is not valid and may have protected the application. */
     public static FilterChain refusing() {
-        FilterChain chain = new FilterChain(List.of(request -> LocalReply.BAD_FILTER), List.of());
+        FilterChain chain = new FilterChain(List.of(request -> LocalReply.BAD_FILTER), List.of(), List.of());
         chain.protection.add(LocalReply.BAD_FILTER);
         chain.accessProtection.add(chain.get(0));
         return chain;
@@ -302,6 +318,18 @@ public final class FilterChain {
 
     public boolean rewritesPaths() {
         return rewritesPaths;
+    }
+
+    /** Applies the rewrites and no other filter, to find out where a request would go. Returns the reply if a rewrite has one. */
+    public @Nullable LocalReply applyRewrites(ParsedRequest request) {
+        for (RequestFilter each : filters) {
+            RequestFilter filter = each instanceof ConditionalFilter conditional ? conditional.wrapped() : each;
+            LocalReply reply = filter instanceof RewriteFilter ? each.apply(request) : null;
+            if (reply != null) {
+                return reply;
+            }
+        }
+        return null;
     }
 
     /** Whether a filter may replace the prefix of one decoded path so that it becomes another. Ignores case. */

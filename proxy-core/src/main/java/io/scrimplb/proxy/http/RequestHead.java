@@ -456,6 +456,16 @@ public final class RequestHead {
         return found;
     }
 
+    /** The first value of a header, by its name in lower case; null, without any allocation, if there is none. */
+    public @Nullable String firstValue(String name) {
+        for (int i = 0; i < lines.count; i++) {
+            if (Ascii.equals(bytes, lines.nameStart[i], lines.nameEnd[i], name)) {
+                return value(i);
+            }
+        }
+        return null;
+    }
+
     public String value(int line) {
         return text(lines.valueStart[line], lines.valueEnd[line]);
     }

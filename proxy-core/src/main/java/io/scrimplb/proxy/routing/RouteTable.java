@@ -229,6 +229,15 @@ public final class RouteTable {
         return paths != null && (paths.size() > 1 || paths.match(ROOT, 0, ROOT.length) == null);
     }
 
+    /** Whether the host of a request {@linkplain #isDivided is divided}, and one of its routes may decide about access. Allocates nothing. */
+    public boolean mayHaveProtectedPart(RequestHead head) {
+        if (!isDivided(head)) {
+            return false;
+        }
+        Route ofRoot = match(head, ROOT, 0, ROOT.length, PathIndex.EXACT_CASE);
+        return mayProtectPaths || (ofRoot != null && ofRoot.decidesAccess());
+    }
+
     /**
      * Whether a route that can get requests for a host needs a client certificate.
      *

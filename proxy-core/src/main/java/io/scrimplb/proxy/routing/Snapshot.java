@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.routing;
 
+import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.spec.EndpointTimeouts;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Snapshot {
     private final long revision;
+    private final RouteTable[] ofClients;
     private final Map<ListenerHandle, CompiledListener> http;
     private final Map<ListenerHandle, Upstream> sessions;
     private final Map<String, Upstream> upstreams;
@@ -62,6 +64,10 @@ public final class Snapshot {
             ProxyTrust trust) {
         this.revision = revision;
         this.http = Map.copyOf(http);
+        this.ofClients = http.entrySet().stream()
+                .filter(listener -> !listener.getKey().forParents())
+                .map(listener -> listener.getValue().routes())
+                .toArray(RouteTable[]::new);
         this.sessions = Map.copyOf(sessions);
         this.upstreams = upstreams;
         this.certificates = certificates;
@@ -84,6 +90,26 @@ public final class Snapshot {
     public @Nullable RouteTable routes(ListenerHandle listener) {
         CompiledListener compiled = http.get(listener);
         return compiled == null ? null : compiled.routes();
+    }
+
+    /**
+     * The routes by which this load balancer's own clients reach an application at the host of a request. A listener for parents leads to
+     * one application only, so it does not show which other routes protect the same program.
+     *
+     * @return null, without any allocation, if the host has no {@linkplain RouteTable#mayHaveProtectedPart protected part}
+     */
+    public @Nullable RouteTable protectedRoutesAround(Route ofParents, RequestHead head) {
+        for (RouteTable routes : ofClients) {
+            if (routes.mayHaveProtectedPart(head)
+                    && routes.anyRoute(
+                            head,
+                            route -> route.upstream()
+                                    .name()
+                                    .equals(ofParents.upstream().name()))) {
+                return routes;
+            }
+        }
+        return null;
     }
 
     /** All listeners, including those that were closed a moment ago. */

@@ -37,8 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param retries shared with the snapshots before and after
  * @param levelsBelow number of load balancers on the longest way to an application; 0 if no endpoint is a child
  * @param filters null for none
- * @param substitutes the {@linkplain io.scrimplb.proxy.spec.LocalContent#substitutes index files and fallbacks} of all endpoints. While
- *     there is no endpoint, those of the last ones, which are expected to return
+ * @param substitutes the {@linkplain io.scrimplb.proxy.spec.LocalContent#substitutes substitutes} of all endpoints
  */
 public record Upstream(
         String name,
@@ -111,9 +110,12 @@ public record Upstream(
                 && (earlier.hasUnknownSubstitutes() || earlier.substitutes.containsAll(substitutes));
     }
 
-    /** Whether it has no endpoint and remembers no index file or fallback, so that the endpoint that comes next may have any. */
+    /**
+     * Whether a request may end up at a path that {@link #substitutes} does not predict: a child has filters of its own, and the endpoint
+     * for which a request waits may have any substitutes. Where a host has protection, such a request names those that it allows.
+     */
     public boolean hasUnknownSubstitutes() {
-        return endpoints.isEmpty() && substitutes.isEmpty();
+        return levelsBelow > 0 || endpoints.isEmpty();
     }
 
     /** Whether an endpoint of this application and one of another lead to the same program. */

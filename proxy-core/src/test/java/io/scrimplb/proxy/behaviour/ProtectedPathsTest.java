@@ -42,6 +42,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -441,6 +442,48 @@ class ProtectedPathsTest {
         proxy.swap(site(protection(rule), files));
 
         assertThat(client.response().status()).isEqualTo(status);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"when paths=/admin, 200", "unless paths=/assets, 403"})
+    void aRequestThatWaitsForAFileServerThatWasNeverSeenIsJudgedByItsFallback(String rule, int status)
+            throws IOException {
+        proxy.start(site(protection(rule)));
+        RawClient client = waitingRequest("/assets/none");
+
+        proxy.swap(site(protection(rule), withFallback()));
+
+        assertThat(client.response().status()).isEqualTo(status);
+    }
+
+    @Test
+    void anOrdinaryApplicationGetsARequestThatHasWaitedOnlyOnce() throws IOException {
+        proxy.start(site(protection("when paths=/admin")));
+        RawClient client = waitingRequest("/once");
+
+        proxy.swap(site(protection("when paths=/admin"), new EndpointSpec(endpoint.address())));
+
+        assertThat(client.response().text()).isEqualTo("/once");
+        assertThat(received).containsOnlyOnce("/once");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRequestThatWaitsDoesNotReachTheFallbackOfAProtectedSibling(boolean seenBefore) throws IOException {
+        EndpointSpec files = withFallback();
+        Function<List<EndpointSpec>, SpecBuilder> siblings = endpoints -> SpecBuilder.web()
+                .upstream(new UpstreamSpec("closed", BalancePolicy.ROUND_ROBIN, endpoints).with(NOBODY))
+                .route("*", "/", "closed")
+                .upstream(new UpstreamSpec("open", BalancePolicy.ROUND_ROBIN, endpoints)
+                        .with(new QueueSpec(Integer.MAX_VALUE, 10, PATIENCE)))
+                .route("*", "/assets", "open");
+        proxy.start(siblings.apply(seenBefore ? List.of(files) : List.of()));
+        proxy.swap(siblings.apply(List.of()));
+        RawClient client = waitingRequest("/assets/none");
+
+        proxy.swap(siblings.apply(List.of(files)));
+
+        assertThat(client.response().status()).isEqualTo(403);
     }
 
     @Test

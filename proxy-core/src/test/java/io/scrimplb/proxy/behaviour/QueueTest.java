@@ -199,7 +199,8 @@ final class QueueTest {
         proxy.start(
                 SpecBuilder.webTo().queue(new QueueSpec(NO_LIMIT, 10, NEVER)).filters(closed));
         RawClient client = sent("/missing");
-        awaitActive(1);
+        // The request, and the question about its destination.
+        awaitActive(2);
 
         proxy.swap(SpecBuilder.webTo(files.address()).filters(closed));
 
@@ -214,7 +215,7 @@ final class QueueTest {
         proxy.start(
                 SpecBuilder.webTo().queue(new QueueSpec(NO_LIMIT, 10, NEVER)).filters(closed));
         RawClient client = sent("/");
-        awaitActive(1);
+        awaitActive(2);
 
         proxy.swap(SpecBuilder.webTo(proxy.with(HttpEndpoint.named("up")).address())
                 .filters(closed.map(other -> new RespondSpec(404, "", RespondSpec.PLAIN_TEXT, ""))));

@@ -61,7 +61,7 @@ final class FilterChainTest {
         ClientRates rates = new ClientRates();
         rates.share(new byte[16], () -> {});
         List<Long> ids = new ArrayList<>();
-        requireNonNull(FilterChain.compile(application, List.of(specs), null, rates))
+        requireNonNull(FilterChain.compile(application, List.of(specs), List.of(), null, rates))
                 .forEachRateLimit(limit -> ids.add(limit.id()));
         return ids;
     }

@@ -26,6 +26,7 @@ import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.testing.Part;
+import io.scrimplb.testing.Patience;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -476,6 +477,97 @@ class TreeIT {
         });
     }
 
+    @Test
+    void theProtectionOfTheTopCoversRewritesAndFallbacksOfAllLevels() throws Exception {
+        Path files = Files.createDirectories(directory.resolve("site/assets")).getParent();
+        Files.writeString(files.resolve("assets/a.css"), "style");
+        Files.writeString(files.resolve("index.html"), "private");
+        Level top = start("top", null, config -> {});
+        Level middle = start("middle", "top", config -> {});
+        Level leaf = start("leaf", "middle", config -> {});
+        Site below = new Site(rig, directory.resolve("leaf"));
+        below.embeddedBackend(below.backendFile(config -> {
+            ObjectNode site = config.put("cluster-name", "leaf")
+                    .putObject("backend-config")
+                    .putArray("applications")
+                    .addObject();
+            site.put("name", "site").put("domains", "site.test");
+            site.putObject("files").put("dir", files.toString()).put("fallback", "/index.html");
+        }));
+        TestEndpoint program =
+                rig.closing(TestEndpoint.of((request, in, out) -> TestEndpoint.reply(out, request.target())));
+        String nobody = "\"allow\": [\"192.0.2.0/24\"]";
+        filters(top, "shop", "{\"when\": {\"paths\": [\"/admin\", \"/old/secret\"]}, " + nobody + "}");
+        filters(top, "site", "{\"unless\": {\"paths\": \"/assets\"}, " + nobody + "}");
+        filters(top, "moved", "{\"unless\": {\"paths\": \"/app/public\"}, " + nobody + "}");
+        filters(top, "two-closed", "{" + nobody + "}");
+        filters(middle, "chain", "{\"when\": {\"paths\": \"/x\"}, \"rewrite\": {\"path\": \"/admin\"}}");
+        filters(top, "chain", "{\"when\": {\"paths\": \"/admin/users\"}, " + nobody + "}");
+        announce(leaf, "shop", program.port(), """
+                "filters": [{"when": {"paths": "/x"}, "rewrite": {"path": "/admin"}},
+                            {"when": {"paths": "/old"}, "rewrite": {"path": "/new"}},
+                            {"when": {"paths": "/y", "methods": "DELETE", "headers": {"X-Way": "in"}}, "rewrite": {"path": "/admin"}}]""");
+        announce(leaf, "moved", program.port(), "\"paths\": \"/app\", \"filters\": [{\"rewrite\": {\"path\": \"/\"}}]");
+        announce(
+                leaf,
+                "chain",
+                program.port(),
+                "\"filters\": [{\"when\": {\"suffixes\": \".do\"}, \"rewrite\": {\"path\": \"/run\"}}]");
+        announce(leaf, "two-closed", program.port(), "");
+        announce(
+                leaf,
+                "two-open",
+                program.port(),
+                "\"paths\": \"/open\", \"filters\": [{\"when\": {\"paths\": \"/open/x\"}, \"rewrite\": {\"path\": \"/admin\"}}]");
+        announce(
+                leaf,
+                "two-other",
+                named("other"),
+                "\"paths\": \"/other\", \"filters\": [{\"rewrite\": {\"path\": \"/\"}}]");
+
+        announce(
+                leaf,
+                "low-open",
+                program.port(),
+                "\"filters\": [{\"when\": {\"paths\": \"/x\"}, \"rewrite\": {\"path\": \"/admin\"}}]");
+        announce(leaf, "low-closed", program.port(), "\"paths\": \"/admin\", \"filters\": [{" + nobody + "}]");
+
+        Map<String, String> expected = new TreeMap<>();
+        expected.put("low.test GET /page", "/page");
+        expected.put("low.test GET /x", "403");
+        expected.put("low.test GET /ADMIN", "403");
+        expected.put("shop.test GET /plain", "/plain");
+        expected.put("shop.test GET /admin", "403");
+        expected.put("shop.test GET /x", "403");
+        expected.put("shop.test POST /old/page", "/new/page");
+        expected.put("shop.test GET /new/secret", "403");
+        expected.put("shop.test GET /y", "/y");
+        expected.put("shop.test DELETE /y", "403");
+        expected.put("site.test GET /assets/a.css", "style");
+        expected.put("site.test GET /assets/none.css", "403");
+        expected.put("moved.test GET /app/public/a", "/public/a");
+        expected.put("moved.test GET /app/private", "403");
+        expected.put("chain.test GET /x/list.do", "/run/admin/list.do");
+        expected.put("chain.test GET /x/users/list.do", "403");
+        expected.put("two.test GET /open/page", "/open/page");
+        expected.put("two.test GET /open/x", "403");
+        expected.put("two.test GET /other/page", "other");
+        Awaitility.await().atMost(Patience.PATIENCE).untilAsserted(() -> {
+            Map<String, String> outcomes = new TreeMap<>();
+            for (String request : expected.keySet()) {
+                String[] words = request.split(" ");
+                HttpClientConnection.Reply reply =
+                        request(top.address(), words[1], words[2], words[0], "X-Way: in\r\nScrimp-File: /admin\r\n");
+                outcomes.put(request, reply.status() == 200 ? reply.body() : Integer.toString(reply.status()));
+            }
+            assertThat(outcomes).isEqualTo(expected);
+        });
+    }
+
+    private void filters(Level at, String application, String filter) throws Exception {
+        admin(at, "PUT", "config/applications/" + application, "{\"filters\": [" + filter + "]}");
+    }
+
     /**
      * Starts a load balancer. The first one listens for clients at 127.0.0.1, the others at further addresses of this host.
      *
@@ -553,11 +645,16 @@ class TreeIT {
     /** A request without a body, from 127.0.0.1. */
     static HttpClientConnection.Reply request(InetSocketAddress to, String method, String host, String headers)
             throws IOException {
+        return request(to, method, "/", host, headers);
+    }
+
+    static HttpClientConnection.Reply request(
+            InetSocketAddress to, String method, String target, String host, String headers) throws IOException {
         InetAddress here = InetAddress.getLoopbackAddress();
         try (Socket socket = new Socket(to.getAddress(), to.getPort(), here, 0)) {
             socket.setSoTimeout(30_000);
             socket.getOutputStream()
-                    .write((method + " / HTTP/1.1\r\nHost: " + host + "\r\n" + headers + "\r\n")
+                    .write((method + " " + target + " HTTP/1.1\r\nHost: " + host + "\r\n" + headers + "\r\n")
                             .getBytes(StandardCharsets.US_ASCII));
             InputStream in = new BufferedInputStream(socket.getInputStream());
             int status = Integer.parseInt(HttpClientConnection.line(in).substring(9, 12));

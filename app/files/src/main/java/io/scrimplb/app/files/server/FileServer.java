@@ -140,9 +140,9 @@ public final class FileServer implements LocalServer {
             head.headers().set(LocalContent.FILE_HEADER, substitute).set(HttpHeaderNames.CACHE_CONTROL, "no-store");
             return Optional.of(new Response(head, List.of(), () -> {}));
         }
-        boolean allowed =
-                checked == null || checked.equals(substitute) || substitute.equals(LocalContent.NO_SUBSTITUTE);
-        return allowed ? Optional.empty() : Optional.of(Response.of(HttpResponseStatus.SERVICE_UNAVAILABLE));
+        return LocalContent.allows(checked, substitute)
+                ? Optional.empty()
+                : Optional.of(Response.of(HttpResponseStatus.SERVICE_UNAVAILABLE));
     }
 
     private void run(HttpRequest request, Map<String, String> variables, FileConnection client) throws IOException {

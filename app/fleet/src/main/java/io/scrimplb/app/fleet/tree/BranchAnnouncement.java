@@ -9,12 +9,18 @@ import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.filter.ChildRewrites;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HstsSpec;
+import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -25,9 +31,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a child announces to its parents: one endpoint for each version of each application that it serves.
@@ -103,11 +111,13 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
             Map<EndpointName, Fitness> unfit) {
         List<Application> applications = new ArrayList<>();
         List<String> problems = new ArrayList<>();
+        Map<String, String> programs = sharedPrograms(served);
         for (ServedApplication application : served) {
             Consumer<String> problem = line -> problems.add("application " + application.name() + " " + line);
 
             List<String> path = path(application, self);
             Optional<Routes> routes = routes(application, problem);
+            ApplicationOptions.Content content = content(application, programs.get(application.name()));
             if (application.versions().size() > Branch.MAX_VERSIONS) {
                 problem.accept("has more than " + Branch.MAX_VERSIONS + " versions; the others are not announced");
             }
@@ -123,8 +133,8 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
                             + ParentPorts.MAX_PORTS + " are in use");
                 } else if (routes.isPresent()) {
                     branch(application, version, path, unfit)
-                            .ifPresent(branch ->
-                                    applications.add(announced(application, version, routes.get(), port, branch)));
+                            .ifPresent(branch -> applications.add(
+                                    announced(application, version, routes.get(), port, branch, content)));
                 }
             }
         }
@@ -153,6 +163,52 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
             }
         }
         return closed;
+    }
+
+    /**
+     * The applications that lead to the same program as another one, each with a name for its group. Parents cannot tell by themselves,
+     * because each application has a port of its own.
+     */
+    private static Map<String, String> sharedPrograms(List<ServedApplication> served) {
+        Map<String, String> firstUsers = new HashMap<>();
+        Map<String, String> groups = new HashMap<>();
+        for (ServedApplication application : served) {
+            String name = application.name();
+            for (EndpointSpec endpoint : application.upstream().endpoints()) {
+                InetAddress host = endpoint.address().getAddress();
+                String place = endpoint.content()
+                        .map(LocalContent::id)
+                        .orElse(":" + endpoint.address().getPort());
+                String other = firstUsers.putIfAbsent(
+                        (host.isLoopbackAddress() ? "" : host.getHostAddress()) + " " + place, name);
+                if (other != null && !other.equals(name)) {
+                    String group = groups.computeIfAbsent(other, alone -> other);
+                    String former = groups.put(name, group);
+                    if (former != null && !former.equals(group)) {
+                        groups.replaceAll((member, its) -> its.equals(former) ? group : its);
+                    }
+                }
+            }
+        }
+        return groups;
+    }
+
+    /**
+     * What parents need to protect the path at which a request ends up; null if they need nothing.
+     *
+     * @param group see {@link #sharedPrograms}; null if the application has its program for itself
+     */
+    private static ApplicationOptions.@Nullable Content content(ServedApplication application, @Nullable String group) {
+        // There is room for more than ChildRewrites.MAX_PREFIXES, so a parent notices if the list was cut.
+        List<String> substitutes = ChildRewrites.describe(application.upstream()).stream()
+                .filter(entry -> entry.length() <= WireLimits.PATH_CHARS)
+                .limit(ApplicationOptions.Content.MAX_SUBSTITUTES)
+                .toList();
+        if (group == null && substitutes.isEmpty()) {
+            return null;
+        }
+        byte[] program = (group == null ? application.name() : group).getBytes(StandardCharsets.UTF_8);
+        return new ApplicationOptions.Content(UUID.nameUUIDFromBytes(program).toString(), substitutes);
     }
 
     private static boolean needsClientCertificate(ServedApplication application) {
@@ -240,7 +296,12 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
     }
 
     private static Application announced(
-            ServedApplication application, ServedApplication.Version version, Routes routes, int port, Branch branch) {
+            ServedApplication application,
+            ServedApplication.Version version,
+            Routes routes,
+            int port,
+            Branch branch,
+            ApplicationOptions.@Nullable Content content) {
         return new Application(
                 application.name(),
                 routes.domains(),
@@ -250,11 +311,14 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
                 application.protocol(),
                 version.text().isEmpty() ? null : version.text(),
                 Math.min(branch.weight(), MAX_PLAIN_WEIGHT),
-                options(application, version),
+                options(application, version, content),
                 branch);
     }
 
-    private static ApplicationOptions options(ServedApplication application, ServedApplication.Version version) {
+    private static ApplicationOptions options(
+            ServedApplication application,
+            ServedApplication.Version version,
+            ApplicationOptions.@Nullable Content content) {
         UpstreamSpec upstream = application.upstream();
         return new ApplicationOptions(
                 // The child has not the application's certificate. It verifies that one itself.
@@ -273,6 +337,7 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
                         .findFirst()
                         .orElse(null),
                 version.settings(),
-                version.compatibleWith());
+                version.compatibleWith(),
+                content);
     }
 }

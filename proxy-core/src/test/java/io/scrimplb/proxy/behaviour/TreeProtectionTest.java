@@ -1,0 +1,177 @@
+package io.scrimplb.proxy.behaviour;
+
+import static io.scrimplb.proxy.behaviour.ConditionTest.when;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.proxy.ProxyEngine;
+import io.scrimplb.proxy.ProxyOptions;
+import io.scrimplb.proxy.filter.ChildRewrites;
+import io.scrimplb.proxy.partners.HttpEndpoint;
+import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.ChildSpec;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.HttpListenerSpec;
+import io.scrimplb.proxy.spec.LimitSpec;
+import io.scrimplb.proxy.spec.LocalContent;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.RewriteSpec;
+import io.scrimplb.proxy.spec.RouteSpec;
+import io.scrimplb.proxy.spec.TimeoutSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.proxy.transport.TrustedNetworks;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A parent's protection covers the rewrites of its children, whatever they have announced. */
+class TreeProtectionTest {
+    private static final FilterSpec CLOSED_ADMIN = when("paths=/admin", new AllowSpec(List.of("192.0.2.0/24")));
+    private static final List<String> ASK = List.of(LocalContent.QUESTION);
+
+    @RegisterExtension
+    final ProxyFixture parent = new ProxyFixture();
+
+    private final List<String> received = new CopyOnWriteArrayList<>();
+
+    @Test
+    void theApplicationGetsNeitherTheQuestionNorAProtectedRequest() throws IOException {
+        start(List.of(CLOSED_ADMIN), child("a", ASK, rewrite("/x", "/admin"), rewrite("/old", "/new")));
+
+        assertThat(status("/x")).isEqualTo(403);
+        assertThat(status("/old")).isEqualTo(200);
+        assertThat(received).containsExactly("a /new");
+    }
+
+    @Test
+    void aChildRefusesARewriteThatItHasNotAnnouncedYet() throws IOException {
+        start(List.of(CLOSED_ADMIN), child("a", List.of(), rewrite("/x", "/admin")));
+
+        assertThat(status("/x")).isEqualTo(503);
+        assertThat(status("/y")).isEqualTo(200);
+        assertThat(received).containsExactly("a /y");
+    }
+
+    @Test
+    void questionsDoNotDisturbTheTurnsOfChildren() throws IOException {
+        start(List.of(CLOSED_ADMIN), child("a", ASK, rewrite("/x", "/y")), child("b", ASK, rewrite("/x", "/y")));
+
+        assertThat(status("/x")).isEqualTo(200);
+        assertThat(status("/x")).isEqualTo(200);
+        assertThat(received).containsExactlyInAnyOrder("a /y", "b /y");
+    }
+
+    @Test
+    void aParentWithoutProtectionAsksNothing() throws IOException {
+        start(List.of(), endpointAsChild(recorder("child").address(), ASK));
+
+        assertThat(status("/x")).isEqualTo(200);
+        assertThat(received).containsExactly("child /x");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 200", "1, 503"})
+    void aParentFollowsALimitedNumberOfRewrites(int surplus, int status) throws IOException {
+        List<String> announced = IntStream.range(0, ChildRewrites.MAX_PREFIXES + surplus)
+                .mapToObj(i -> "some?/old" + i + "?/new")
+                .toList();
+        start(List.of(CLOSED_ADMIN), child("a", List.of()));
+
+        parent.server().apply(spec(List.of(CLOSED_ADMIN), child("b", announced)).build());
+
+        assertThat(status("/")).isEqualTo(status);
+    }
+
+    @Test
+    void aParentChecksAndAllowsALimitedNumberOfAnsweredPaths() throws IOException {
+        String lines = IntStream.range(0, 40)
+                .mapToObj(i -> "Scrimp-File: /" + i + "\r\n")
+                .reduce("", String::concat);
+        HttpEndpoint child = parent.with(HttpEndpoint.start(exchange -> {
+            List<String> named = exchange.head().all(LocalContent.FILE_HEADER);
+            if (named.equals(ASK)) {
+                exchange.raw("HTTP/1.1 204 No Content\r\n" + lines + "\r\n");
+            } else {
+                exchange.send(200, String.join(" ", named));
+            }
+        }));
+        start(List.of(CLOSED_ADMIN), endpointAsChild(child.address(), ASK));
+
+        assertThat(parent.client().get("a.test", "/").text().split(" ")).hasSize(17);
+    }
+
+    private static FilterSpec rewrite(String from, String to) {
+        return when("paths=" + from, new RewriteSpec(List.of(from), false, to, ""));
+    }
+
+    private int status(String target) throws IOException {
+        return parent.client().get("a.test", target).status();
+    }
+
+    private void start(List<FilterSpec> filters, EndpointSpec... children) {
+        parent.start(spec(filters, children));
+    }
+
+    private static SpecBuilder spec(List<FilterSpec> filters, EndpointSpec... children) {
+        return SpecBuilder.web()
+                .upstream(new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, List.of(children))
+                        .with(filters.toArray(FilterSpec[]::new)))
+                .route("*", "/", "app");
+    }
+
+    private HttpEndpoint recorder(String name) {
+        return parent.with(HttpEndpoint.start(exchange -> {
+            if (!exchange.head().all("X-Forwarded-For").isEmpty()) {
+                received.add(name + " " + exchange.target());
+            }
+            exchange.send(200, name);
+        }));
+    }
+
+    /** Starts a child with one application behind it. */
+    private EndpointSpec child(String name, List<String> announced, FilterSpec... filters) {
+        ProxyEngine child = parent.with(ProxyEngine.create(ProxyOptions.defaults()));
+        child.admitParents(TrustedNetworks.parse(List.of("127.0.0.1")));
+        InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+        assertThat(child.apply(new ProxySpec(
+                        1,
+                        List.of(new HttpListenerSpec("parents", anyPort, false, OptionalInt.empty(), Optional.of(""))),
+                        List.of(new RouteSpec("parents", "*", "/", "app")),
+                        List.of(new UpstreamSpec(
+                                        "app",
+                                        BalancePolicy.ROUND_ROBIN,
+                                        List.of(new EndpointSpec(recorder(name).address())))
+                                .with(filters)),
+                        LimitSpec.defaults(),
+                        TimeoutSpec.defaults(),
+                        List.of())))
+                .isEmpty();
+        return endpointAsChild(child.boundListeners().get("parents"), announced);
+    }
+
+    private static EndpointSpec endpointAsChild(InetSocketAddress address, List<String> announced) {
+        return new EndpointSpec(
+                "child",
+                address,
+                100,
+                false,
+                false,
+                AdminState.ENABLED,
+                "",
+                Optional.of(new ChildSpec(1, 1, true)),
+                Optional.empty(),
+                "",
+                Optional.of(new LocalContent("app", announced)));
+    }
+}
