@@ -1,15 +1,21 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.AddressRange;
+import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.proxy.spec.FilterSpec;
 import java.net.Inet4Address;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** Warns about values that are valid but have no effect, or are less secure than most users want. */
 public final class ConfigWarnings {
@@ -59,6 +65,38 @@ public final class ConfigWarnings {
         ConfigWarnings found = new ConfigWarnings();
         found.checkApplication(application);
         return found.warnings;
+    }
+
+    /**
+     * One line for each {@code auth} of these applications that cannot use its login. It is for a check in advance: a running load balancer
+     * reports that itself. A file that is not a load balancer's cannot know the logins, so its line says what they have to be.
+     */
+    public static List<String> ofLogins(ScrimpConfig config, List<ApplicationConfig> applications) {
+        List<LoginConfig> logins = config.loadBalancer().logins();
+        boolean knowsLogins = config.role().map(Role.LOAD_BALANCER::equals).orElse(!logins.isEmpty());
+        Set<String> lines = new LinkedHashSet<>();
+        for (ApplicationConfig application : applications) {
+            List<FilterSpec> filters = ApplicationDefaults.BUILT_IN
+                    .of(application.name(), application.options().settings(), refusal -> {})
+                    .map(ApplicationSettings::filters)
+                    .orElse(List.of());
+            List<String> found =
+                    knowsLogins ? LoginMisfit.among(filters, application.domains(), logins) : loginsElsewhere(filters);
+            found.forEach(line -> lines.add("application " + application.name() + ": " + line));
+        }
+        return List.copyOf(lines);
+    }
+
+    private static List<String> loginsElsewhere(List<FilterSpec> filters) {
+        List<String> lines = new ArrayList<>();
+        for (FilterSpec filter : filters) {
+            if (filter.unconditional() instanceof AuthSpec auth && !auth.login().isEmpty()) {
+                lines.add(
+                        "auth names the login " + auth.login()
+                                + ", which cannot be checked with this file: make sure that every load balancer has it in load-balancer-config.logins, or clients get 503");
+            }
+        }
+        return lines;
     }
 
     /** Warns if a join token has expired. {@code key} is the full name of its key. */

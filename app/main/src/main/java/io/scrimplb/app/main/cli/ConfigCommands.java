@@ -7,6 +7,7 @@ import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.CertificateFiles;
+import io.scrimplb.app.core.config.ConfigWarnings;
 import io.scrimplb.app.core.config.JsonSchema;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.LoadedConfig;
@@ -44,10 +45,13 @@ record ConfigCommands(CommandContext context) {
             CertificateFiles.Check certificates = CertificateFiles.check(config, Instant.now());
             certificates.problems().forEach(problem -> problems.add(problem.toString()));
             notes.addAll(certificates.warnings());
+            notes.addAll(ConfigWarnings.ofLogins(
+                    config.config(), config.config().backend().applications()));
             config.config().backend().applicationDirectory().ifPresent(directory -> {
                 ApplicationDirectory.Reading reading = directory.read();
                 reading.problems().forEach(problem -> problems.add(problem.toString()));
                 notes.addAll(reading.warnings());
+                notes.addAll(ConfigWarnings.ofLogins(config.config(), reading.applications()));
             });
             if (!problems.isEmpty()) {
                 problems.forEach(context.err()::println);

@@ -262,6 +262,27 @@ class CommandLineTest {
     }
 
     @Test
+    void validationNamesTheApplicationsWhoseLoginIsMissingOrCannotBeChecked() throws Exception {
+        Path applications = Files.createDirectory(directory.resolve("apps.d"));
+        write("apps.d/a.scrimp.yaml", "{name: wiki, port: 3000, domains: a.test, filters: [{auth: {login: soo}}]}");
+        String backend = "backend-config: {application-config-dir: " + applications
+                + ", applications: [{name: blog, port: 3001, domains: a.test, filters: [{auth: {login: sso}}]}]}\n";
+        String logins = "load-balancer-config: {logins: [{name: sso, domains: a.test, url: 'http://127.0.0.1:9/'}]}";
+
+        assertThat(run("validate", "-c", write("lb.yaml", backend + logins).toString()))
+                .as(err.toString())
+                .isZero();
+        assertThat(out.toString())
+                .contains("note: application wiki: auth names the login soo, which this load balancer does not have")
+                .doesNotContain("application blog");
+
+        assertThat(run("validate", "-c", write("backend.yaml", backend).toString()))
+                .isZero();
+        assertThat(out.toString())
+                .contains("note: application blog: auth names the login sso, which cannot be checked with this file");
+    }
+
+    @Test
     void validationAppliesTheRulesOfTheRole() throws Exception {
         Path file = write(
                 "b.json",
