@@ -194,8 +194,10 @@ public final class ContainerWatcher implements AutoCloseable {
 
     private String outage(@Nullable Throwable failure) {
         String reason = failure == null ? "it has stopped" : reason(failure);
-        return "cannot follow the engine at " + QuotedText.printable(place) + " (" + reason
-                + "), so containers stay as they were; "
+        return DockerConfig.OUTAGE + " at " + QuotedText.printable(place) + " (" + reason
+                + (table.containers().isEmpty()
+                        ? "), so its containers are unknown; "
+                        : "), so containers stay as they were; ")
                 + (reason.toLowerCase(Locale.ROOT).contains("permission denied")
                         ? "add the user " + System.getProperty("user.name")
                                 + " to the group of that socket (in a container: --group-add), and restart the backend"

@@ -41,6 +41,9 @@ public record DockerConfig(Optional<SocketAddress> socket, Set<Labels> labels, b
     /** The key, and the subject of the problems with containers. */
     public static final String NAME = "docker";
 
+    /** How the problem of a machine begins whose engine does not answer. Load balancers recognise it as a cause of other problems. */
+    public static final String OUTAGE = "cannot follow the engine";
+
     /** The full name of the key for {@link #trustsImages}. */
     public static final String TRUST_IMAGES_KEY = "backend-config.docker.trust-images";
 

@@ -47,6 +47,9 @@ public record Problem(
     /** The condition of a list that leaves problems out. */
     public static final String FULL = "full";
 
+    /** The paths of an application that is gone, or cannot be read, answer 503. */
+    public static final String CLOSED = "closed";
+
     /** Errors first, then the oldest. */
     public static final Comparator<Problem> ORDER =
             Comparator.comparing(Problem::severity).thenComparing(Problem::since);

@@ -170,6 +170,32 @@ class RemoveClosedPathsTest {
     }
 
     @Test
+    void whileAContainerEngineIsDownAClosedPathNamesItAsTheLikelyCause() throws Exception {
+        Balancer lb = new Balancer("lb", "one");
+        Path file = define(lb.apps, PROTECTED);
+        lb.awaitAdmin(FORBIDDEN);
+        Files.delete(file);
+        lb.awaitAdmin(CLOSED);
+
+        Path config = Files.writeString(
+                directory.resolve("backend.yaml"),
+                "{%s, admin-address: '127.0.0.1:0', backend-config: {docker: {socket: %s}}}"
+                        .formatted(member("one"), directory.resolve("none.sock")));
+        await().until(() -> Files.exists(directory.resolve("one.seeds")));
+        Backend backend = Backend.start(load(config, Role.BACKEND), Optional.of(directory.resolve("backend")));
+        running.push(backend);
+
+        await().untilAsserted(() -> assertThat(lb.scrimp("status").replaceAll("\\s+", " "))
+                .contains(
+                        "so its containers are unknown",
+                        "admin stays closed",
+                        "solve that problem first and do not remove it"));
+        backend.close();
+        await().untilAsserted(() ->
+                assertThat(lb.scrimp("status")).contains("scrimp remove admin").doesNotContain("engine"));
+    }
+
+    @Test
     void aRestartReportsNoOwnApplicationAsClosed() throws Exception {
         Balancer lb = new Balancer("lb", "one");
         define(lb.apps, PROTECTED);

@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.problems;
 
 import io.scrimplb.app.core.certificates.CertificateSource;
 import io.scrimplb.app.core.certificates.CertificateStatus;
+import io.scrimplb.app.core.config.DockerConfig;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.process.PortWatch;
 import io.scrimplb.app.core.process.Problem;
@@ -162,6 +163,8 @@ public final class ProblemMonitor {
         ofApplications(state, judged, endpoints, byApplication, now, quota);
         all.addAll(quota.problems());
         all.removeIf(problem -> isWanted(problem, state.shared(), now));
+        machineWithoutEngine(state.members())
+                .ifPresent(host -> all.replaceAll(problem -> blamingEngine(problem, host)));
         Map<String, String> names = all.isEmpty()
                 ? Map.of()
                 : state.members().stream()
@@ -170,6 +173,25 @@ public final class ProblemMonitor {
         problems.set(all);
         List<Problem> sorted = problems.get().stream().sorted(Problem.ORDER).toList();
         return new Result(judged, sorted);
+    }
+
+    /** One of the operator's machines whose container engine does not answer. */
+    private Optional<String> machineWithoutEngine(List<MemberStatus> members) {
+        return members.stream()
+                .filter(member -> !ReportedProblems.isTenant(member))
+                .filter(member -> reported.of(member).problems().stream()
+                        .anyMatch(entry -> entry.message().startsWith(DockerConfig.OUTAGE)))
+                .map(ReportedProblems::name)
+                .findFirst();
+    }
+
+    /** Without the engine, nobody knows whether a closed application is really gone, so the usual advice to remove it could open its path. */
+    private static Problem blamingEngine(Problem problem, String machine) {
+        return problem.state().equals(Problem.CLOSED)
+                ? problem.saying("if it is a container on " + machine
+                        + ", it returns as soon as the container engine there answers, so solve that problem first and do not remove it. Otherwise: "
+                        + problem.message())
+                : problem;
     }
 
     /** The registry begins a message with the handle of a member, which is another one after each restart. */

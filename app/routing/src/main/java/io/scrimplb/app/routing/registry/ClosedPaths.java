@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.registry.ClosedPath.Place;
@@ -10,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -49,7 +51,7 @@ final class ClosedPaths {
     /** How long an application has to be without a backend before it is reported as closed. A restart takes less. */
     private static final Duration REPORT_AFTER = Duration.ofSeconds(15);
 
-    /** Applications of one owner that are reported as closed. */
+    /** Applications of one owner that are reported as closed, and sites that are named for one of them. */
     private static final int MAX_REPORTED = 20;
 
     /**
@@ -201,10 +203,7 @@ final class ClosedPaths {
         applications.values().forEach(application -> application.keepOut(rivals(application.name()), now));
     }
 
-    /**
-     * Adds the offers of an application that are left out because of their filters or their owner. Two kinds are not added: a later version,
-     * which is a new definition, and an earlier version that protects the same routes, which a roll-back needs.
-     */
+    /** Adds the offers of an application that are left out because of their filters or their owner. */
     private Rivals withOffers(Rivals known, Key key, RegisteredApplication application) {
         Rivals rivals = application.withoutSettled(known);
         for (Offer offer : application.offers()) {
@@ -214,20 +213,10 @@ final class ClosedPaths {
             }
         }
         Offer decisive =
-                application.offers().size() > 1 ? application.decisiveOffer().orElse(null) : null;
-        if (decisive == null || !isProtected(application.name(), decisive)) {
-            return rivals;
-        }
-        for (Offer offer : application.offersInUse()) {
-            int age = decisive.terms().version().compareTo(offer.terms().version());
-            boolean mayRollBack = age > 0
-                    && isProtected(application.name(), offer)
-                    && offer.routes().equals(decisive.routes());
-            if (!FilterHolders.admits(decisive, offer) && age >= 0 && !mayRollBack) {
-                rivals = rivals.withWaiting(offer, decisive);
-            }
-        }
-        return rivals;
+                application.hasSeveralEntries() ? application.decisiveOffer().orElse(null) : null;
+        return decisive != null && isProtected(application.name(), decisive)
+                ? application.withLeftOut(rivals, decisive)
+                : rivals;
     }
 
     private boolean isProtected(String name, Offer offer) {
@@ -593,18 +582,16 @@ final class ClosedPaths {
         Map<Claims, Integer> reported = new HashMap<>();
         for (ClosedPath entry : all()) {
             String name = entry.name();
-            Optional<Route> route = assignment.closedRoute(name).or(() -> rememberedRoute(applications.get(name), now));
+            List<Route> closed = assignment.closedRoutes(name);
+            Optional<Route> route = closed.stream().findFirst().or(() -> rememberedRoute(applications.get(name), now));
             if (route.isPresent()
                     && !isDefined(entry, present)
                     && reported.merge(entry.rights(), 1, Integer::sum) <= MAX_REPORTED) {
-                String reason = hasUnreadableDefinition(entry)
-                        ? "its definition cannot be used: correct the definition, or delete it and"
-                        : "it was protected or its definition could not be read: define the application again, or";
                 findings.add(warning(
                         name,
-                        route.get() + " answers 503, because " + reason + " run 'scrimp remove " + name
+                        explain(entry, route.get(), closed) + " run 'scrimp remove " + name
                                 + "' to leave its requests to other applications",
-                        "closed",
+                        Problem.CLOSED,
                         name + " stays closed"));
             }
         }
@@ -623,6 +610,28 @@ final class ClosedPaths {
                         "unrecorded",
                         "The paths of " + names.get(0) + " would not stay closed")));
         return List.copyOf(findings);
+    }
+
+    /** Says what is closed and why, and begins the remedy. If a domain is unknown, the user cannot tell the sites, so they are listed. */
+    private String explain(ClosedPath entry, Route first, List<Route> closed) {
+        boolean stillDefined = hasUnreadableDefinition(entry);
+        String remedy = stillDefined ? "correct the definition, or delete it and" : "define the application again, or";
+        if (closed.isEmpty() || entry.places().stream().noneMatch(Place::hasUnknownDomain)) {
+            String reason = stillDefined
+                    ? "its definition cannot be used"
+                    : "it was protected or its definition could not be read";
+            return first + " answers 503, because " + reason + ": " + remedy;
+        }
+        List<String> sites = closed.stream()
+                .map(route -> route.host().equals(Claims.ANY_DOMAIN)
+                        ? route.path() + " of all other domains"
+                        : route.host() + route.path())
+                .distinct()
+                .sorted(Comparator.comparing((String site) -> site.startsWith("/"))
+                        .thenComparing(Comparator.naturalOrder()))
+                .toList();
+        return "a domain in its definition could not be read, so clients get 503 on every site that it may have meant ("
+                + OfferValidator.listed(sites, MAX_REPORTED) + "): " + remedy;
     }
 
     /** A route of an application that has been without a backend for longer than a restart takes. */

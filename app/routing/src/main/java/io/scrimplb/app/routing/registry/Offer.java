@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -120,13 +121,14 @@ record Offer(
     }
 
     /** Its version. Only for an offer with endpoints. */
-    OfferedVersion offeredVersion(RolloutSettings settings) {
+    OfferedVersion offeredVersion(RolloutSettings settings, OptionalLong leftOutAfter) {
         Branch branch = terms.branch();
         return new OfferedVersion(
                 terms.version(),
                 branch == null ? endpoints.size() : branch.endpoints(),
                 terms.compatibleWith(),
-                settings);
+                settings,
+                leftOutAfter);
     }
 
     /** The routes that the offer asks for, with its rank. */

@@ -474,11 +474,16 @@ final class OfferValidator {
 
     /** The first few names, safe for a log line. */
     static String listed(List<String> names) {
+        return listed(names, MAX_LISTED);
+    }
+
+    /** The same with another limit for the number of names. */
+    static String listed(List<String> names, int limit) {
         StringBuilder text = new StringBuilder();
-        for (String name : names.subList(0, Math.min(MAX_LISTED, names.size()))) {
+        for (String name : names.subList(0, Math.min(limit, names.size()))) {
             text.append(text.isEmpty() ? "" : ", ").append(printable(name));
         }
-        int rest = names.size() - MAX_LISTED;
+        int rest = names.size() - limit;
         return rest > 0 ? text + " and " + rest + " more" : text.toString();
     }
 

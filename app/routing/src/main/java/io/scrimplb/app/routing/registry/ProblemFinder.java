@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.membership.ApplicationProtocol;
@@ -198,8 +199,7 @@ final class ProblemFinder {
                         + " or join with a token that names them all";
             } else if (application.isKeptOut(offer)) {
                 why = " is left out, because its filters differ from those that protect the application:"
-                        + " give it the same filters, or another application name. If the protected backends are gone for good, run 'scrimp remove "
-                        + application.name() + "'";
+                        + " give it the same filters, or another application name. " + wayIn(application, offer);
             } else if (protocol != null && offer.usable() && !application.isInUse(offer)) {
                 why = " offers it as " + offer.protocol().label() + " while it is in use as " + protocol.label()
                         + "; that endpoint is left out: give it the same protocol everywhere";
@@ -210,6 +210,19 @@ final class ProblemFinder {
             }
         }
         return findings;
+    }
+
+    /** Names the command with which the operator lets in an offer that is kept out. */
+    private static String wayIn(RegisteredApplication application, Offer offer) {
+        ApplicationVersion version = offer.terms().version();
+        // No promotion overrules the filters of a static backend.
+        boolean overruled = application.decisiveOffer().filter(Offer::isStatic).isPresent();
+        return !overruled
+                        && !version.equals(ApplicationVersion.NONE)
+                        && application.plan().keepsWaiting(version)
+                ? "To put the filters of this version in force, run 'scrimp promote " + application.name() + " "
+                        + version + "'"
+                : "If the protected backends are gone for good, run 'scrimp remove " + application.name() + "'";
     }
 
     /** An application whose versions are all rolled back, or wait for one that only other load balancers reach. */

@@ -1,9 +1,11 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.ApplicationSettings;
+import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.routing.rollout.OfferedVersion;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
+import io.scrimplb.app.routing.rollout.RolloutState;
 import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
@@ -60,6 +62,7 @@ final class RegisteredApplication {
 
     private @Nullable ApplicationProtocol protocol;
     private RolloutPlan plan = RolloutPlan.NONE;
+    private RolloutState decisions = RolloutState.UNKNOWN;
     private FilterHolders holders = FilterHolders.NONE;
     private @Nullable List<FilterSpec> lastFilters;
     private long lastSettingsBytes;
@@ -95,6 +98,7 @@ final class RegisteredApplication {
         copy.adopted = adopted;
         copy.protocol = protocol;
         copy.plan = plan;
+        copy.decisions = decisions;
         copy.holders = holders;
         copy.lastFilters = lastFilters;
         copy.lastSettingsBytes = lastSettingsBytes;
@@ -350,9 +354,50 @@ final class RegisteredApplication {
         return rivals.keepsOut(offer);
     }
 
-    /** Removes the rivals that a change of the offers has settled. */
+    /** Removes the rivals that a change of the offers or a person's decision has settled. */
     Rivals withoutSettled(Rivals known) {
-        return adopted.stream().reduce(known.withoutSettled(offers.values()), Rivals::without, Rivals::and);
+        if (known.waiting().isEmpty()) {
+            return known;
+        }
+        List<Offer> entries = entries(offers.values());
+        Rivals open = known.withoutSettled(entries).withoutAskedFor(entries(allOffers()), decisions);
+        return adopted.stream().reduce(open, Rivals::without, Rivals::and);
+    }
+
+    /**
+     * Adds the entries that must not replace the filters of the decisive offer when that disappears. A later version is a new definition, so
+     * it is not added unless it was replaced. With the same version, neither is an entry of the decisive source, which may replace
+     * its own filters, nor an away holder for which the decisive offer only stands in.
+     */
+    Rivals withLeftOut(Rivals known, Offer decisive) {
+        Rivals next = known;
+        for (Offer entry : entries(allOffers().stream().filter(this::isInUse).toList())) {
+            ApplicationVersion version = entry.terms().version();
+            int age = decisive.terms().version().compareTo(version);
+            // If both wait, as after a start, it is not known yet which of them protects the application.
+            boolean undecided = isHeldBack(decisive) && isHeldBack(entry);
+            boolean outdated = age == 0
+                    ? !entry.source().equals(decisive.source())
+                            && (offers.containsKey(entry.source()) || holders.isStranger(entry))
+                    : !undecided && (age > 0 || decisions.isReplaced(version));
+            if (outdated && !isKeptOut(entry) && !FilterHolders.admits(decisive, entry)) {
+                next = next.withWaiting(entry, decisive, decisions.decidedAt());
+            }
+        }
+        return next;
+    }
+
+    /** Whether it has more than one endpoint or source, those of away backends included. */
+    boolean hasSeveralEntries() {
+        return entries(allOffers()).size() > 1;
+    }
+
+    private List<Offer> allOffers() {
+        return Stream.concat(offers.values().stream(), retained.all().stream()).toList();
+    }
+
+    private static List<Offer> entries(Collection<Offer> among) {
+        return among.stream().flatMap(offer -> offer.byEndpoint().stream()).toList();
     }
 
     /** Whether an offer does not take part because of its join token. */
@@ -393,6 +438,7 @@ final class RegisteredApplication {
         retained.inUse().stream()
                 .filter(offer -> offer.protocol() == protocol)
                 .forEach(offer -> serving.addAll(offer.byEndpoint()));
+        serving.removeIf(this::isKeptOut);
         return serving;
     }
 
@@ -471,6 +517,13 @@ final class RegisteredApplication {
      */
     void planVersions(Rollouts rollouts, boolean settled, Instant now) {
         RolloutPlan before = plan;
+        decisions = rollouts.state(name);
+        Rivals remaining =
+                rivals.waiting().isEmpty() ? rivals : rivals.withoutAskedFor(entries(allOffers()), decisions);
+        if (!remaining.equals(rivals)) {
+            rivals = remaining;
+            settle(now);
+        }
         List<OfferedVersion> versions = derived.versions;
         if (versions == null) {
             versions = offeredVersions();
@@ -498,9 +551,14 @@ final class RegisteredApplication {
                 .map(RegisteredApplication::rollout)
                 .orElse(RolloutSettings.DEFAULT);
         // A version with other filters has to be known, so that it can be promoted.
-        return availableOffers().stream()
+        Stream<Offer> keptOut = offers.values().stream()
+                .filter(offer -> speaksTheProtocol(offer) && !isExcluded(offer))
+                .flatMap(offer ->
+                        offer.byEndpoint().stream().filter(entry -> isKeptOut(entry) && !rivals.isForeign(offer)));
+        return Stream.concat(availableOffers().stream(), keptOut)
                 .filter(offer -> !offer.endpoints().isEmpty())
-                .map(offer -> offer.offeredVersion(deciding.contains(offer.source()) ? rollout(offer) : forOthers))
+                .map(offer -> offer.offeredVersion(
+                        deciding.contains(offer.source()) ? rollout(offer) : forOthers, rivals.leftOutAfter(offer)))
                 .toList();
     }
 
@@ -541,7 +599,9 @@ final class RegisteredApplication {
         Optional<Offer> decisive = decisiveAmong(candidates);
         Predicate<Offer> admitted = admission(decisive);
         List<Offer> present = serving(inUse.stream().filter(admitted).toList());
-        List<Offer> away = serving(retained.inUse().stream().filter(admitted).toList());
+        List<Offer> away = serving(retained.inUse().stream()
+                .filter(admitted.and(offer -> !isKeptOut(offer)))
+                .toList());
         if (present.isEmpty() && away.isEmpty() && !inUse.isEmpty()) {
             // All versions wait. Clients get 503 on the routes that it had.
             remembered(rank -> true).stream()

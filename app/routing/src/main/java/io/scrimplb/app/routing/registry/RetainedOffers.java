@@ -60,6 +60,10 @@ final class RetainedOffers {
         return offers.isEmpty();
     }
 
+    Collection<Offer> all() {
+        return offers.values();
+    }
+
     boolean contains(String source) {
         return offers.containsKey(source);
     }

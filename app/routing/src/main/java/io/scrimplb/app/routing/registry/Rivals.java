@@ -1,8 +1,12 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.routing.rollout.RolloutState;
 import java.util.Collection;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -28,21 +32,33 @@ public record Rivals(List<String> waiting, List<String> earlier) {
      * @param definition its {@link Offer#definitionHash}
      * @param endpoints its {@link Offer#endpointsHash}
      * @param inForce the {@link Offer#endpointsHash} of the offer whose filters were in force. If those endpoints offer this definition,
-     *     the owner has changed the filters on purpose
+     *     the owner has changed the filters on purpose. Empty if the offer has another owner
+     * @param decidedAt the {@link RolloutState#decidedAt} at that time. A later decision for its version makes it a new definition
      */
-    private record Mark(String definition, String endpoints, String inForce, String source) {
-        Mark(Offer rival, String inForce) {
-            this(rival.definitionHash(), rival.endpointsHash(), inForce, rival.source());
+    private record Mark(String definition, String endpoints, String inForce, long decidedAt, String source) {
+        private static final Pattern TEXT = Pattern.compile("(\\w*)/(\\w*)/(\\w*)(?:@(\\d{1,18}))?/(.*)");
+
+        Mark(Offer rival, String inForce, long decidedAt) {
+            this(rival.definitionHash(), rival.endpointsHash(), inForce, decidedAt, rival.source());
         }
 
         /** Parses an element of {@link Rivals#waiting}. Returns nothing if that is the name of an application. */
         static Stream<Mark> parse(String text) {
-            String[] parts = text.split("/", 4);
-            return parts.length < 4 ? Stream.empty() : Stream.of(new Mark(parts[0], parts[1], parts[2], parts[3]));
+            Matcher parts = TEXT.matcher(text);
+            if (!parts.matches()) {
+                return Stream.empty();
+            }
+            long decidedAt = parts.group(4) == null ? 0 : Long.parseLong(parts.group(4));
+            return Stream.of(new Mark(parts.group(1), parts.group(2), parts.group(3), decidedAt, parts.group(5)));
         }
 
         String text() {
-            return String.join("/", definition, endpoints, inForce, source);
+            return String.join(
+                    "/", definition, endpoints, decidedAt == 0 ? inForce : inForce + '@' + decidedAt, source);
+        }
+
+        boolean isForeign() {
+            return inForce.isEmpty();
         }
 
         boolean hasDefinitionOf(Offer offer) {
@@ -75,19 +91,42 @@ public record Rivals(List<String> waiting, List<String> earlier) {
     }
 
     /** Adds an offer that is left out because its filters differ from those of the offer in force. */
-    Rivals withWaiting(Offer rival, Offer inForce) {
+    Rivals withWaiting(Offer rival, Offer inForce, long decidedAt) {
         boolean hasRoom = marksOf(rival).count() < MAX_MARKS_PER_DEFINITION;
-        return hasRoom ? withWaiting(new Mark(rival, inForce.endpointsHash()).text()) : this;
+        return hasRoom ? withWaiting(new Mark(rival, inForce.endpointsHash(), decidedAt).text()) : this;
     }
 
     /** Adds an offer that is left out because it has another owner. */
     Rivals withForeign(Offer rival) {
-        return keepsOut(rival) ? this : withWaiting(new Mark(rival, "").text());
+        return keepsOut(rival) ? this : withWaiting(new Mark(rival, "", 0).text());
     }
 
-    /** Whether an offer has a definition that was left out, whatever its address, version and source are now. */
+    /** Whether all entries of an offer have a definition that was left out, whatever their address, version and source are now. */
     boolean keepsOut(Offer offer) {
-        return !waiting.isEmpty() && marksOf(offer).findAny().isPresent() && !isAdoptedBy(offer);
+        return !waiting.isEmpty()
+                && (isForeign(offer)
+                        || offer.byEndpoint().stream()
+                                .allMatch(entry -> leftOutAfter(entry).isPresent()));
+    }
+
+    /** Whether an offer was left out because it has another owner. */
+    boolean isForeign(Offer offer) {
+        return marksOf(offer).anyMatch(Mark::isForeign);
+    }
+
+    /** The {@link RolloutState#decidedAt} at the time when an entry was left out; empty if it is not left out. */
+    OptionalLong leftOutAfter(Offer entry) {
+        return waiting.isEmpty() || isAdoptedBy(entry)
+                ? OptionalLong.empty()
+                : marksOf(entry).mapToLong(Mark::decidedAt).max();
+    }
+
+    /** Forgets the definitions whose version a person has asked for since they were left out. */
+    Rivals withoutAskedFor(Collection<Offer> entries, RolloutState decisions) {
+        return without(mark -> !mark.isForeign()
+                && entries.stream()
+                        .anyMatch(entry -> decisions.isAskedFor(entry.terms().version(), mark.decidedAt())
+                                && mark.hasDefinitionOf(entry)));
     }
 
     /** Whether the endpoints whose filters were in force now have a definition that was left out. */

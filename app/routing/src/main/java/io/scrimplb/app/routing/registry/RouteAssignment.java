@@ -58,8 +58,8 @@ final class RouteAssignment {
     /** Reasons why members with join tokens do not get a claim; filled on demand. */
     private final Map<ClaimOnHost, Optional<String>> refusals = new HashMap<>();
 
-    /** The first route that is closed for an application, as {@link RouteSet#text}, by application. */
-    private final Map<String, Route> closedRoutes = new HashMap<>();
+    /** The first closed path on each host, by application. */
+    private final Map<String, List<Route>> closedRoutes = new HashMap<>();
 
     private final Set<String> decryptedForTrusted = new HashSet<>();
     private final SortedMap<Claimant, List<String>> decryptedForLimited = new TreeMap<>();
@@ -174,9 +174,9 @@ final class RouteAssignment {
         return passthroughs;
     }
 
-    /** One of the routes that are closed for an application; empty if there is none. */
-    Optional<Route> closedRoute(String application) {
-        return Optional.ofNullable(closedRoutes.get(application));
+    /** One route for each host on which something is closed for an application. */
+    List<Route> closedRoutes(String application) {
+        return closedRoutes.getOrDefault(application, List.of());
     }
 
     boolean hasClosedRoutes() {
@@ -418,9 +418,10 @@ final class RouteAssignment {
         String application = claim.claimant().application();
         boolean closed = claim.claimant().rank().closed();
         if (closed) {
-            closedRoutes.putIfAbsent(
-                    application,
-                    new Route(claim.kind(), claim.port(), host, claim.paths().get(0)));
+            closedRoutes
+                    .computeIfAbsent(application, first -> new ArrayList<>())
+                    .add(new Route(
+                            claim.kind(), claim.port(), host, claim.paths().get(0)));
             application = claim.kind() == Route.Kind.HTTP ? CLOSED : CLOSED_TLS;
         }
         switch (claim.kind()) {

@@ -179,10 +179,14 @@ final class RoutingTable {
                 .forEach((source, message) ->
                         findings.add(new ProblemFinder.Finding(new Subject("member", source), message, source)));
         applications.leftovers().forEach(RegisteredApplication::forgetDerived);
+        rollouts.applications().stream()
+                .map(applications.applications()::get)
+                .filter(Objects::nonNull)
+                .forEach(application -> application.derived().planned = false);
+        // The plan decides whose filters are in force, and so who the rivals are. New rivals change the plan in turn.
+        planVersions(now);
         applications.closed().followRivals(applications.applications(), now);
-        if (plansVersions) {
-            planVersions(now);
-        }
+        planVersions(now);
         followAwayBackends(findings, now);
         // Once more, because other endpoints may count as reachable now.
         applications.leftovers().forEach(RegisteredApplication::forgetDerived);
@@ -211,11 +215,10 @@ final class RoutingTable {
     }
 
     private void planVersions(Instant now) {
+        if (!plansVersions) {
+            return;
+        }
         boolean settled = members.present().stream().allMatch(RegisteredMember::isSettled);
-        rollouts.applications().stream()
-                .map(applications.applications()::get)
-                .filter(Objects::nonNull)
-                .forEach(application -> application.derived().planned = false);
         applications.applications().values().forEach(application -> {
             if (!application.derived().planned) {
                 application.planVersions(rollouts, settled, now);

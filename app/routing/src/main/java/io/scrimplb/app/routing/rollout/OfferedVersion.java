@@ -5,6 +5,7 @@ import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.model.application.VersionRange;
 import java.util.Comparator;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
@@ -15,9 +16,15 @@ import java.util.function.BinaryOperator;
  * @param endpoints number of its endpoints; 0 if only other load balancers reach it
  * @param compatibleWith further versions beside which it may serve
  * @param settings how it is rolled out
+ * @param leftOutAfter present if it would change the protection of the application. It then serves only if a person asks for it later than
+ *     this {@link RolloutState#decidedAt}
  */
 public record OfferedVersion(
-        ApplicationVersion version, int endpoints, List<VersionRange> compatibleWith, RolloutSettings settings) {
+        ApplicationVersion version,
+        int endpoints,
+        List<VersionRange> compatibleWith,
+        RolloutSettings settings,
+        OptionalLong leftOutAfter) {
     /** Of different settings, every load balancer has to choose the same: a closed gate first, then a canary. */
     private static final Comparator<RolloutSettings> CAUTIOUS = Comparator.comparing(
                     (RolloutSettings one) -> !one.gate())
@@ -26,6 +33,12 @@ public record OfferedVersion(
 
     public OfferedVersion {
         compatibleWith = List.copyOf(compatibleWith);
+    }
+
+    /** A version that needs no decision to serve. */
+    public OfferedVersion(
+            ApplicationVersion version, int endpoints, List<VersionRange> compatibleWith, RolloutSettings settings) {
+        this(version, endpoints, compatibleWith, settings, OptionalLong.empty());
     }
 
     /** Joins the entries with the same version, the lowest version first. A range counts only if all of them name it. */
@@ -52,14 +65,23 @@ public record OfferedVersion(
         return endpoints == 0;
     }
 
+    boolean isLeftOut(RolloutState state) {
+        return leftOutAfter.isPresent() && !state.isAskedFor(version, leftOutAfter.getAsLong());
+    }
+
+    /** Endpoints that are left out do not count beside others of their version. */
     private OfferedVersion join(OfferedVersion other) {
+        if (leftOutAfter.isPresent() != other.leftOutAfter.isPresent()) {
+            return leftOutAfter.isPresent() ? other : this;
+        }
         return new OfferedVersion(
                 version,
                 endpoints + other.endpoints,
                 compatibleWith.stream().filter(other.compatibleWith::contains).toList(),
                 settings.equals(other.settings)
                         ? settings
-                        : BinaryOperator.minBy(CAUTIOUS).apply(settings, other.settings));
+                        : BinaryOperator.minBy(CAUTIOUS).apply(settings, other.settings),
+                leftOutAfter);
     }
 
     /** It is enough that one of the two says so, because an old version cannot know the new ones. */

@@ -49,7 +49,9 @@ final class RolloutPlanner {
             servedElsewhere.addAll(together);
             together.forEach(version -> all.computeIfAbsent(version, v -> OfferedVersion.elsewhere(v, together)));
         }
-        ApplicationVersion current = all.keySet().stream()
+        ApplicationVersion current = all.values().stream()
+                .filter(one -> !one.isLeftOut(state))
+                .map(OfferedVersion::version)
                 .filter(version -> !state.isMarked(version, Mark.Kind.ROLLED_BACK))
                 .min(heirs(state, before, servedElsewhere))
                 .orElse(state.current());
@@ -65,7 +67,9 @@ final class RolloutPlanner {
         if (!planner.admitted.isEmpty()) {
             planner.divide();
         }
-        return planner.result(standIns, elsewhere.mayAnswerElsewhere(), pin(offered));
+        // If no version serves, the filters of one that waits apply, and those may protect less.
+        Optional<HashKey> pin = planner.admitted.isEmpty() ? Optional.empty() : pin(offered);
+        return planner.result(standIns, elsewhere.mayAnswerElsewhere(), pin);
     }
 
     /** A plan in which all versions wait. */
@@ -119,6 +123,11 @@ final class RolloutPlanner {
         Mark mark = state.mark(other.version()).orElse(null);
         if (mark != null && mark.kind() == Mark.Kind.ROLLED_BACK) {
             keep(other, Role.ROLLED_BACK, "gets no requests, because " + mark.why());
+        } else if (other.isLeftOut(state)) {
+            keep(
+                    other,
+                    state.isReplaced(other.version()) ? Role.REPLACED : Role.WAITING,
+                    "waits until you promote it, because its filters differ from those that protect the application");
         } else if (other.version().equals(current)) {
             admitted.add(other);
         } else if (mark != null && mark.kind() == Mark.Kind.REPLACED) {

@@ -37,6 +37,9 @@ public record RolloutState(
     private static final Comparator<Step> LATER_STEP =
             Comparator.comparingLong(Step::at).thenComparingInt(Step::passed).thenComparing(Step::canary);
 
+    /** The state of an application about which nothing is known. */
+    public static final RolloutState UNKNOWN = first(ApplicationVersion.NONE, GUESSED);
+
     /**
      * The current version, with which the others have to be compatible.
      *
@@ -132,6 +135,17 @@ public record RolloutState(
 
     boolean isMarked(ApplicationVersion version, Mark.Kind kind) {
         return mark(version).filter(mark -> mark.kind() == kind).isPresent();
+    }
+
+    /** Whether a person has promoted or resumed a version, or rolled back to it, later than a timestamp. */
+    public boolean isAskedFor(ApplicationVersion version, long after) {
+        Mark mark = marks.get(version);
+        return mark != null && mark.kind() == Mark.Kind.LIFTED && mark.at() > after;
+    }
+
+    /** Whether another version was promoted in place of this one. */
+    public boolean isReplaced(ApplicationVersion version) {
+        return isMarked(version, Mark.Kind.REPLACED);
     }
 
     /** Number of steps that a version has passed. */

@@ -10,7 +10,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -93,8 +92,7 @@ public final class Rollouts {
             if (versions.stream().allMatch(one -> one.version().equals(ApplicationVersion.NONE))) {
                 return RolloutPlan.NONE;
             }
-            rollout =
-                    new Rollout(application, RolloutState.first(ApplicationVersion.NONE, RolloutState.GUESSED), asking);
+            rollout = new Rollout(application, RolloutState.UNKNOWN, asking);
             known.put(application, rollout);
         }
         expected.remove(application);
@@ -140,8 +138,10 @@ public final class Rollouts {
         active = true;
     }
 
-    private RolloutState state(String application) {
-        return Objects.requireNonNull(known.get(application)).state();
+    /** What was decided about the versions of an application. */
+    public RolloutState state(String application) {
+        Rollout rollout = known.get(application);
+        return rollout == null ? RolloutState.UNKNOWN : rollout.state();
     }
 
     /** Whether {@link #tick} has anything to do. Callable from any thread. */

@@ -4,6 +4,7 @@ import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static io.scrimplb.app.routing.registry.TestCluster.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
@@ -12,6 +13,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.PassthroughSpec;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -73,10 +75,11 @@ class RegistryProtectionTest {
         cluster.die("other");
         cluster.pass(RESTART);
         assertThat(cluster.problems())
-                .filteredOn(line -> line.startsWith("application"))
-                .singleElement()
-                .asString()
-                .contains("scrimp remove admin");
+                .satisfiesExactly(
+                        cause -> assertThat(cause).startsWith("backend other: left the cluster without saying goodbye"),
+                        closed -> assertThat(closed)
+                                .startsWith("application admin:")
+                                .contains("scrimp remove admin"));
         passDays();
 
         assertThat(cluster.routes()).containsExactly(SITE_ROUTE, CLOSED_ROUTE);
@@ -257,6 +260,17 @@ class RegistryProtectionTest {
     }
 
     @Test
+    void aReplicaWhoseBackendWasAwayWhenTheProtectionChangedDoesNotStandIn() {
+        cluster.backend("one", ADMIN).backend("two", ADMIN).leave("two");
+        cluster.announce("one", admin(OTHER_ALLOW, 3000, null));
+        cluster.registry.spec();
+
+        cluster.die("one");
+
+        assertThat(cluster.endpoints("admin")).isEmpty();
+    }
+
+    @Test
     void aReplicaThatHasFollowedIsNoRivalAnyMore() {
         Application changed = application("admin", "a.test", "/admin", OTHER_ALLOW);
         cluster.backend("one", changed).backend("two", ADMIN).registry.spec();
@@ -310,6 +324,159 @@ class RegistryProtectionTest {
 
         assertThat(cluster.endpoints("admin")).containsExactlyInAnyOrder("one", "two");
         assertThat(cluster.problems()).isEmpty();
+    }
+
+    private void decide(RolloutAction action, String version) throws RolloutAction.Refused {
+        cluster.registry.spec();
+        cluster.registry.rollouts().decide("admin", action, version, "alice", false, cluster.clock.instant());
+        cluster.registry.rolloutsChanged();
+        cluster.registry.spec();
+    }
+
+    /** The versions whose endpoints the proxy knows. No client reaches any other one, with or without a pin. */
+    private static List<String> versions(Registry registry) {
+        return registry.spec().upstreams().stream()
+                .flatMap(upstream -> upstream.endpoints().stream())
+                .map(EndpointSpec::version)
+                .toList();
+    }
+
+    /** Leaves the first version running at "one", and promotes the second one, which has other protection, at "two". */
+    private void upgrade(Application first, String second) throws RolloutAction.Refused {
+        cluster.backend("one", first).registry.spec();
+        cluster.backend("two", admin(OTHER_ALLOW, 3000, second));
+        decide(RolloutAction.PROMOTE, second);
+        assertThat(versions(cluster.registry)).containsExactly(second);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1.0.0, 2.0.0", "1.0.0, 1.0.1", "9f3c2e1, 4ab77d0"})
+    void anEarlierVersionWithOtherProtectionServesOnlyAfterTheCommandThatTheStatusNames(String first, String second)
+            throws Exception {
+        upgrade(admin(ALLOW, 3000, first), second);
+
+        cluster.die("two");
+        assertThat(versions(cluster.registry)).isEmpty();
+        passDays();
+        assertThat(cluster.routes()).containsExactly(CLOSED_ROUTE);
+        assertThat(cluster.problems()).anyMatch(line -> line.contains("'scrimp promote admin " + first + "'"));
+
+        decide(RolloutAction.PROMOTE, first);
+        assertThat(versions(cluster.registry)).containsExactly(first);
+        assertThat(cluster.problems()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRollBackRestoresTheEarlierProtectionOnlyOnce(boolean wasProtected) throws Exception {
+        upgrade(admin(wasProtected ? ALLOW : null, 3000, "1.0.0"), "2.0.0");
+
+        decide(RolloutAction.ROLL_BACK, "2.0.0");
+        assertThat(versions(cluster.registry)).containsExactly("1.0.0");
+
+        decide(RolloutAction.PROMOTE, "2.0.0");
+        cluster.die("two");
+        assertThat(versions(cluster.registry)).isEmpty();
+    }
+
+    @Test
+    void anEarlierVersionStandsInOnceItHasTheSameProtection() throws Exception {
+        upgrade(admin(ALLOW, 3000, "1.0.0"), "2.0.0");
+        cluster.announce("one", admin(OTHER_ALLOW, 3000, "1.0.0"));
+
+        cluster.die("two");
+
+        assertThat(versions(cluster.registry)).containsExactly("1.0.0");
+    }
+
+    @Test
+    void anEarlierVersionOfTheSameBackendDoesNotStandIn() throws Exception {
+        Application first = admin(ALLOW, 3000, "1.0.0");
+        cluster.backend("one", first).registry.spec();
+        cluster.announce("one", admin(OTHER_ALLOW, 3001, "2.0.0"), first);
+        assertThat(versions(cluster.registry)).containsExactly("1.0.0");
+        decide(RolloutAction.PROMOTE, "2.0.0");
+
+        cluster.announce("one", first);
+        assertThat(versions(cluster.registry)).isEmpty();
+
+        decide(RolloutAction.PROMOTE, "1.0.0");
+        assertThat(versions(cluster.registry)).containsExactly("1.0.0");
+    }
+
+    @Test
+    void anEarlierVersionWhoseBackendIsAwayDoesNotStandIn() throws Exception {
+        cluster.backend("one", admin(ALLOW, 3000, "1.0.0")).registry.spec();
+        cluster.leave("one");
+        cluster.backend("two", admin(OTHER_ALLOW, 3000, "2.0.0"));
+        decide(RolloutAction.PROMOTE, "2.0.0");
+
+        cluster.die("two");
+
+        assertThat(versions(cluster.registry)).isEmpty();
+    }
+
+    @Test
+    void aVersionThatWasPromotedLongAgoDoesNotUndoTheProtectionOfARollingUpdate() throws Exception {
+        Application first = admin(ALLOW, 3000, "1.0.0");
+        cluster.backend("one", first).backend("two", first);
+        decide(RolloutAction.PROMOTE, "1.0.0");
+        cluster.announce("two", admin(OTHER_ALLOW, 3000, "1.0.1"));
+        assertThat(versions(cluster.registry)).containsExactly("1.0.1");
+
+        cluster.die("two");
+
+        assertThat(versions(cluster.registry)).isEmpty();
+    }
+
+    @Test
+    void aPinDoesNotReachARolledBackVersionWhenTheProtectedOneHasGone() throws Exception {
+        cluster.backend("one", admin(ALLOW, 3000, "1.0.0")).registry.spec();
+        cluster.backend("two", admin("{\"rollout\": {\"pin\": \"header:X-Version\"}}", 3000, "2.0.0"));
+        decide(RolloutAction.ROLL_BACK, "2.0.0");
+
+        cluster.die("one");
+
+        assertThat(cluster.registry.spec().upstreams().get(0).split().pin()).isEmpty();
+    }
+
+    @Test
+    void aRestartedOrSecondLoadBalancerLetsAnEarlierVersionInOnlyAfterTheRollBack() throws Exception {
+        Application first = admin(ALLOW, 3000, "1.0.0");
+        upgrade(first, "2.0.0");
+        List<ClosedPath> beforeRollBack = cluster.registry.closedPaths();
+        Registry other = cluster.restarted();
+        other.mergeClosedPaths(beforeRollBack);
+        other.view(cluster.currentView());
+        cluster.announceTo(other, "one", Claims.UNLIMITED, first);
+        assertThat(versions(other)).isEmpty();
+
+        decide(RolloutAction.ROLL_BACK, "2.0.0");
+        cluster.registry.mergeClosedPaths(beforeRollBack);
+        assertThat(other.rollouts()
+                        .received("lb", cluster.registry.rollouts().messages().get(0)))
+                .isTrue();
+        other.rolloutsChanged();
+
+        assertThat(versions(cluster.registry)).containsExactly("1.0.0");
+        assertThat(versions(other)).containsExactly("1.0.0");
+    }
+
+    @Test
+    void theStatusNamesTheSitesThatAnUnknownDomainCloses() {
+        Application broken =
+                application("admin", Application.UNKNOWN_DOMAIN, "/admin", null).closed(0);
+
+        cluster.backend("web", SITE, http("shop", "b.test"), broken);
+
+        assertThat(cluster.problems())
+                .singleElement()
+                .asString()
+                .contains(
+                        "a domain in its definition could not be read",
+                        "a.test/admin, b.test/admin",
+                        "correct the definition")
+                .doesNotContain("*");
     }
 
     @Test
