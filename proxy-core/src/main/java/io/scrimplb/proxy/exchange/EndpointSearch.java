@@ -63,6 +63,7 @@ public final class EndpointSearch {
 
     private boolean expectsPooling;
     private boolean headAsksToClose;
+    private boolean hasBody;
 
     /** Whether the request was already repeated on a new connection to the same endpoint. */
     private boolean reconnected;
@@ -83,6 +84,7 @@ public final class EndpointSearch {
     /** Sets the endpoints to choose from. */
     void begin(Upstream among, Duration timeout, ClientPeer from, ListenerHandle listener, boolean hasBody) {
         treeRetry.begin(listener.forParents(), hasBody);
+        this.hasBody = hasBody;
         client = from;
         attempt.from(from.inet(), listener.version());
         upstream = among;
@@ -136,6 +138,19 @@ public final class EndpointSearch {
     /** Whether the head of the request leaves the connection open for the requests of other clients. */
     public boolean expectsPooling() {
         return expectsPooling;
+    }
+
+    public boolean hasBody() {
+        return hasBody;
+    }
+
+    /**
+     * Returns a value that is equal for the requests of one client. Strangers can share an address, so it stands for the client's
+     * connection. Behind a trusted proxy, whose connections carry many clients, it is the forwarded address.
+     */
+    public Object sender() {
+        // Each connection has its own array, and an array equals only itself.
+        return Objects.requireNonNullElse(exchange.forwardedClient(), client().address());
     }
 
     /** Gives the request to an endpoint. Prefers the connection that is bound to the client's, on which it may be logged in. */

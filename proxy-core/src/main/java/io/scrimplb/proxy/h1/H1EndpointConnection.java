@@ -65,6 +65,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     private State state = State.QUIET;
     private boolean reused;
     private boolean keepAlive;
+    private @Nullable Object owner;
 
     /** Whether reading or writing failed. */
     private boolean lost;
@@ -105,6 +106,11 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     @Override
     public boolean reused() {
         return reused;
+    }
+
+    @Override
+    public @Nullable Object owner() {
+        return owner;
     }
 
     @Override
@@ -228,6 +234,9 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         distrusted = search.expectsPooling() && endpoint.sendsSurplus(h1.loop.now());
         boolean addsClose = distrusted || (request.bodyStart() != BodyStart.HARMLESS && !search.headAsksToClose());
         closing |= addsClose;
+        if (search.hasBody()) {
+            owner = search.sender();
+        }
         output.send(request, addsClose);
     }
 

@@ -5,6 +5,7 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelInboundHandler;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.exchange.EndpointConnections;
+import io.scrimplb.proxy.exchange.EndpointSearch;
 import io.scrimplb.proxy.exchange.EndpointStream;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.ExchangeResources;
@@ -95,7 +96,9 @@ public final class H1Resources implements EndpointConnections {
 
     @Override
     public @Nullable EndpointStream reuse(Endpoint endpoint, Exchange exchange, long maxIdleNanos) {
-        H1EndpointConnection kept = pools.take(endpoint.state(), loop.now(), maxIdleNanos);
+        EndpointSearch search = exchange.search();
+        H1EndpointConnection kept =
+                pools.take(endpoint.state(), search.sender(), search.hasBody(), loop.now(), maxIdleNanos);
         if (kept != null) {
             kept.serve(exchange);
         }

@@ -4,9 +4,11 @@ import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.health.BlockedWorkerDetector;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.Sweepable;
-import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +22,12 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
      * connections before one of them sends its next request.
      */
     private static final int MAX_IDLE = 1024;
+
+    /**
+     * If a request can use none of this many idle connections, its new connection replaces the oldest. Otherwise each client that sends a
+     * body and leaves would add a connection, and many servers have only 150 to 200 workers to hold them.
+     */
+    private static final int MAX_PASSED_OVER = 32;
 
     /** Idle connections for all endpoints together. Each needs a file descriptor here and at the endpoint. */
     private static final int MAX_IDLE_PER_LOOP = 4096;
@@ -37,7 +45,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     private static final int MAX_UNWANTED = 25;
 
     private final Loop loop;
-    private final Map<EndpointState, ArrayDeque<C>> pools = new IdentityHashMap<>();
+    private final Map<EndpointState, List<C>> pools = new IdentityHashMap<>();
     private int idleCount;
     private int wideCount;
     private int unwanted;
@@ -47,6 +55,14 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     public interface Connection {
         /** Whether it is open and nothing has arrived since its last response. Asks the kernel, so call it just before the reuse. */
         boolean isClean();
+
+        /**
+         * The only client that may use it, compared with {@code equals}; null if it may serve everybody. A connection belongs to the first
+         * client that sends a body on it. Nothing shows whether the endpoint has read all of that body, and what it has left would become
+         * the beginning of the next request.
+         */
+        @Nullable
+        Object owner();
 
         /** Whether it has had more than one request. */
         boolean reused();
@@ -73,35 +89,53 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     }
 
     /**
-     * Removes a connection from the pool.
+     * Removes a connection from the pool. A request with a body prefers a connection that its sender owns, and other requests prefer one
+     * without an owner, so that as many connections as possible can serve everybody.
      *
+     * @param sender identifies the client, as in {@link Connection#owner}
      * @param maxIdleNanos longest time that it may have been idle
      * @return null if there is none
      */
-    public @Nullable C take(EndpointState endpoint, long nowNanos, long maxIdleNanos) {
-        ArrayDeque<C> pool = pools.get(endpoint);
+    public @Nullable C take(EndpointState endpoint, Object sender, boolean hasBody, long nowNanos, long maxIdleNanos) {
+        List<C> pool = pools.get(endpoint);
         while (pool != null) {
-            C last = pool.peekLast();
-            if (last == null || nowNanos - last.idleSinceNanos() > maxIdleNanos) {
+            int index = findNewest(pool, hasBody ? sender : null, nowNanos, maxIdleNanos);
+            if (index < 0) {
+                index = findNewest(pool, hasBody ? null : sender, nowNanos, maxIdleNanos);
+            }
+            if (index < 0) {
+                if (pool.size() >= MAX_PASSED_OVER) {
+                    closeOldest(pool);
+                }
                 return null;
             }
-            pool.pollLast();
-            count(last, -1);
+            C found = pool.remove(index);
+            count(found, -1);
             if (!endpoint.sendsSurplus(nowNanos)
-                    && !endpoint.health().outdates(last.idleSinceNanos())
-                    && last.isClean()) {
-                return last;
+                    && !endpoint.health().outdates(found.idleSinceNanos())
+                    && found.isClean()) {
+                return found;
             }
-            last.close();
+            found.close();
         }
         return null;
     }
 
+    /** Returns the index of the newest connection with this owner, or -1 if there is none or it has been idle for too long. */
+    private int findNewest(List<C> pool, @Nullable Object owner, long nowNanos, long maxIdleNanos) {
+        for (int i = pool.size() - 1; i >= 0 && nowNanos - pool.get(i).idleSinceNanos() <= maxIdleNanos; i--) {
+            if (Objects.equals(owner, pool.get(i).owner())) {
+                return i;
+            }
+        }
+        return -1;
+    }
+
     /** Adds a connection. If it returns false, the caller closes the connection. */
     public boolean offer(EndpointState endpoint, C connection, long nowNanos) {
-        ArrayDeque<C> pool = pools.get(endpoint);
+        List<C> pool = pools.get(endpoint);
         if (pool == null) {
-            pool = new ArrayDeque<>();
+            pool = new ArrayList<>();
             pools.put(endpoint, pool);
             if (sweepIndex == NOT_SWEPT) {
                 loop.addToSweep(this);
@@ -126,13 +160,13 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         }
         count(connection, 1);
         connection.idleSinceNanos(nowNanos);
-        pool.addLast(connection);
+        pool.add(connection);
         return true;
     }
 
     /** Removes a connection that was closed. Does nothing if it is not in the pool. */
     public void remove(EndpointState endpoint, C connection) {
-        ArrayDeque<C> pool = pools.get(endpoint);
+        List<C> pool = pools.get(endpoint);
         if (pool != null && pool.removeIf(idle -> idle == connection)) {
             count(connection, -1);
         }
@@ -151,11 +185,10 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
             if (retired || entry.getKey().health().isHeld()) {
                 closeAll(entry.getValue());
             } else {
-                closeOld(entry.getValue(), nowNanos, MAX_IDLE_NANOS);
+                closeOld(entry.getValue(), nowNanos);
                 if (!entry.getValue().isEmpty()
                         && entry.getKey().blockedWorker().recordIdle(nowNanos)) {
-                    count(entry.getValue().element(), -1);
-                    entry.getValue().removeFirst().close();
+                    closeOldest(entry.getValue());
                 }
             }
             return retired;
@@ -169,9 +202,9 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     @Override
     public long heapBytes() {
         long bytes = 0;
-        for (ArrayDeque<C> pool : pools.values()) {
+        for (List<C> pool : pools.values()) {
             if (!pool.isEmpty()) {
-                bytes += (long) pool.size() * pool.element().heapBytes();
+                bytes += (long) pool.size() * pool.get(0).heapBytes();
             }
         }
         return bytes;
@@ -186,23 +219,22 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         pools.values().forEach(this::closeAll);
     }
 
-    private void closeOld(ArrayDeque<C> pool, long nowNanos, long maxIdleNanos) {
-        C oldest = pool.peekFirst();
-        while (oldest != null && nowNanos - oldest.idleSinceNanos() > maxIdleNanos) {
-            pool.pollFirst();
-            count(oldest, -1);
-            oldest.close();
-            oldest = pool.peekFirst();
+    private void closeOld(List<C> pool, long nowNanos) {
+        while (!pool.isEmpty() && nowNanos - pool.get(0).idleSinceNanos() > MAX_IDLE_NANOS) {
+            closeOldest(pool);
         }
     }
 
-    private void closeAll(ArrayDeque<C> pool) {
-        C oldest = pool.pollFirst();
-        while (oldest != null) {
-            count(oldest, -1);
-            oldest.close();
-            oldest = pool.pollFirst();
+    private void closeAll(List<C> pool) {
+        while (!pool.isEmpty()) {
+            closeOldest(pool);
         }
+    }
+
+    private void closeOldest(List<C> pool) {
+        C oldest = pool.remove(0);
+        count(oldest, -1);
+        oldest.close();
     }
 
     @Override

@@ -58,21 +58,27 @@ class OldVersionTest {
                         Wire.head("GET http://a.test/ HTTP/1.0"),
                         Wire.GET_ARRIVED),
                 closes(
-                        "a body with a length",
-                        "RFC 9112 6.3",
-                        Wire.head("POST / HTTP/1.0", "Host: a.test", "Content-Length: 5") + "hello",
-                        Wire.arrived("POST / HTTP/1.1", "Host: a.test", "Content-Length: 5") + "hello"),
+                                "a body with a length",
+                                "RFC 9112 6.3",
+                                Wire.head("POST / HTTP/1.0", "Host: a.test", "Content-Length: 5") + "hello",
+                                Wire.arrived("POST / HTTP/1.1", "Host: a.test", "Content-Length: 5") + "hello")
+                        .notReused(),
                 closes(
                         "a POST without a length has no body",
                         "RFC 9112 6.3",
                         Wire.head("POST / HTTP/1.0", "Host: a.test") + "hello",
                         Wire.arrived("POST / HTTP/1.1", "Host: a.test")),
                 closes(
-                        "an expectation is ignored",
-                        "RFC 9110 10.1.1",
-                        Wire.head("POST / HTTP/1.0", "Host: a.test", "Expect: 100-continue", "Content-Length: 5")
-                                + "hello",
-                        Wire.arrived("POST / HTTP/1.1", "Host: a.test", "Content-Length: 5") + "hello"),
+                                "an expectation is ignored",
+                                "RFC 9110 10.1.1",
+                                Wire.head(
+                                                "POST / HTTP/1.0",
+                                                "Host: a.test",
+                                                "Expect: 100-continue",
+                                                "Content-Length: 5")
+                                        + "hello",
+                                Wire.arrived("POST / HTTP/1.1", "Host: a.test", "Content-Length: 5") + "hello")
+                        .notReused(),
                 closes("interim responses are not passed on", "RFC 9110 15.2", old(), Wire.GET_ARRIVED)
                         .script(Script.answer(
                                 "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Early Hints\r\nLink: x\r\n\r\n" + Wire.OK)),

@@ -26,6 +26,12 @@ class PipelineTest {
                 .seenThenClosed(Wire.OK + Wire.badRequest(reason).text());
     }
 
+    /** The first request has a body, so its connection to the endpoint does not serve the next client. */
+    private static Case afterBody(
+            String name, String source, String first, String firstArrived, String second, String reason) {
+        return second(name, source, first, firstArrived, second, reason).notReused();
+    }
+
     private static Case bad(String name, String source, String second, String reason) {
         return second(name, source, Wire.GET, Wire.GET_ARRIVED, second, reason);
     }
@@ -87,21 +93,21 @@ class PipelineTest {
                         Wire.post("Content-Length: " + (5 + SECOND.length())) + "hello" + SECOND,
                         Wire.arrived("POST / HTTP/1.1", "Host: a.test", "Content-Length: " + (5 + SECOND.length()))
                                 + "hello" + SECOND),
-                second(
+                afterBody(
                         "a body longer than its length",
                         "CL.0",
                         Wire.post("Content-Length: 3") + "hel",
                         Wire.arrived("POST / HTTP/1.1", "Host: a.test", "Content-Length: 3") + "hel",
                         "lo\r\n\r\n",
                         "the request line is not valid"),
-                second(
+                afterBody(
                         "data behind the last chunk",
                         "TE.CL",
                         Wire.chunked("0\r\n\r\n"),
                         Wire.chunkedArrived("0\r\n\r\n"),
                         "X\r\n\r\n",
                         "the request line is not valid"),
-                second(
+                afterBody(
                         "five empty lines in between",
                         "RFC 9112 2.2",
                         post,
