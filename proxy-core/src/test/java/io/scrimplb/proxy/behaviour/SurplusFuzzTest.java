@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class SurplusFuzzTest {
     private static final String VICTIM = "/victim";
-    private static final int ROUNDS = TestSize.of(36, 240);
+    private static final int ROUNDS = TestSize.of(36, 1_500);
 
     /** The sizes of reads, of TLS records, of frames and windows in tunnels, and of bodies and turns that are spliced. */
     private static final int[] BORDERS = {

@@ -90,6 +90,9 @@ public final class CarelessEndpoint implements AutoCloseable {
         if (tls != null) {
             SSLSocket secure = (SSLSocket) tls.getSocketFactory().createSocket(plain, null, plain.getPort(), true);
             secure.setUseClientMode(false);
+            // Tests run without the optimising compiler, which makes the JDK's AES-GCM very slow. The records have the
+            // same sizes.
+            secure.setEnabledCipherSuites(new String[] {"TLS_CHACHA20_POLY1305_SHA256"});
             socket = secure;
         }
         WireReader reader = new WireReader(socket.getInputStream());
