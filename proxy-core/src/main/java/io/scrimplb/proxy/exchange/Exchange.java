@@ -17,6 +17,7 @@ import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.RequestCounters;
+import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.proxy.upstream.Attempt;
@@ -282,6 +283,11 @@ public final class Exchange {
 
     /** The client's connection or stream has ended. */
     public void clientGone() {
+        Channel own = endpoint == null ? null : endpoint.ownChannel();
+        InetAddress address = client().peer().inet();
+        if (own != null && !snapshot().trusted(client().listener()).contains(address)) {
+            resources.loop().memory().abandoned(ClientAddresses.clientKey(address), own, client().bytesTaken());
+        }
         dropEndpoint();
         end(ErrorCause.CLIENT_ABORTED);
     }

@@ -141,6 +141,10 @@ final class FilterRunner extends ParsedRequest {
         if (reply != null) {
             return false;
         }
+        if (loop.memory().budget().isRefused(stream().peer().inet(), loop.now())) {
+            reply = LocalReply.MEMORY_LIMIT;
+            return false;
+        }
         if (CdnLoop.detected(head(), fromParent())) {
             reply = LocalReply.LOOP_DETECTED;
             return false;

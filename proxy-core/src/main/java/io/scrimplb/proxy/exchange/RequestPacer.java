@@ -3,6 +3,7 @@ package io.scrimplb.proxy.exchange;
 import io.netty.channel.Channel;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.MemoryBudget;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,8 +18,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each client has a counter for all its connections, and new requests wait while it is at {@link #SHARE}. A request is counted while its
  * response waits for the client. It is also counted for a moment after its start, when the size of the response is still unknown. After
- * that moment, long polls and quiet streams are not counted. Each response that the client takes without delay earns the connection credit,
- * with which further requests start uncounted. So a client that keeps reading is not slowed down.
+ * that moment, long polls and quiet streams are not counted, but a connection starts only {@link #BURST} of them at a time.
+ *
+ * <p>A connection that takes many responses without delay, as a load test does, may have more and more requests beyond these limits. The
+ * pacer only keeps honest clients below {@link MemoryBudget#CLIENT_CEILING_BYTES}. That limit is enforced elsewhere, for all protocols.
  *
  * <p>Runs on the connection's event loop. Times are {@link System#nanoTime()}.
  */
@@ -53,14 +56,26 @@ public final class RequestPacer {
     /** How long after the start of a request such parts matter. A client that has taken them for so long reads a stream, such as a camera's. */
     private static final long YOUNG_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Credit for each response that did not have to wait. With two, the rate can double in each round trip. Lapses at each sweep. */
-    private static final int CREDIT_PER_RESPONSE = 2;
+    /** Unfinished requests that a connection may have started within {@link #BURST_NANOS}. If all of them stall, they stay below the ceiling. */
+    private static final int BURST = 30;
+
+    /** Most applications begin their response within this time. */
+    private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** So many responses that did not have to wait earn one uncounted request at a time. The small files of a page earn only a few. */
+    private static final int RESPONSES_PER_REQUEST = 16;
 
     private final Loop loop;
     private final AtomicInteger ofClient;
     private final List<Ticket> counted = new ArrayList<>();
     private final ArrayDeque<Ticket> queue = new ArrayDeque<>(0);
-    private int credit;
+
+    /** The requests that count for {@link #BURST}, the oldest first. */
+    private final ArrayDeque<Ticket> recent = new ArrayDeque<>(0);
+
+    /** Responses that were completed since one last had to wait. Fades while the connection starts no requests. */
+    private long promptResponses;
+
     private long movedNanos;
     private boolean timerSet;
 
@@ -78,7 +93,9 @@ public final class RequestPacer {
 
     /** To be called at each sweep of the connection. It also finds the room that the client's other connections have made. */
     public void sweep(long nowNanos) {
-        credit = 0;
+        if (recent.isEmpty()) {
+            promptResponses /= 2;
+        }
         startQueued(nowNanos);
     }
 
@@ -97,14 +114,16 @@ public final class RequestPacer {
 
     private boolean tryStart(Ticket ticket, int limit) {
         boolean takesData = ticket.takesData();
-        if (takesData && credit > 0 && !anyResponseHasWaited()) {
-            credit--;
-        } else if ((takesData && counted.isEmpty()) || ofClient.get() < limit) {
+        boolean earned = takesData && recent.size() < promptResponses / RESPONSES_PER_REQUEST;
+        if (!earned) {
+            boolean hasRoom = (takesData && counted.isEmpty()) || ofClient.get() < limit;
+            if (!hasRoom || recent.size() >= BURST) {
+                return false;
+            }
             count(ticket);
             ticket.untilNanos = loop.now() + (takesData ? MOMENT_NANOS : STANDSTILL_NANOS);
-        } else {
-            return false;
         }
+        recent.add(ticket);
         movedNanos = loop.now();
         ticket.startNanos = movedNanos;
         return true;
@@ -123,6 +142,9 @@ public final class RequestPacer {
     }
 
     private void expire(long nowNanos) {
+        while (!recent.isEmpty() && nowNanos - recent.element().startNanos >= BURST_NANOS) {
+            recent.remove();
+        }
         for (int i = counted.size() - 1; i >= 0; i--) {
             Ticket ticket = counted.get(i);
             if (!ticket.waits && nowNanos - ticket.untilNanos >= 0) {
@@ -131,20 +153,13 @@ public final class RequestPacer {
         }
     }
 
-    private int countResponsesThatHaveWaited() {
-        int count = 0;
-        for (int i = 0; i < counted.size(); i++) {
-            count += counted.get(i).hasWaited ? 1 : 0;
-        }
-        return count;
-    }
-
-    private boolean anyResponseHasWaited() {
-        return countResponsesThatHaveWaited() > 0;
-    }
-
     private boolean hasNewRequest() {
-        return countResponsesThatHaveWaited() < counted.size();
+        for (int i = 0; i < counted.size(); i++) {
+            if (!counted.get(i).hasWaited) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Looks at the queue again when the newest requests stop counting. Otherwise a burst of long polls would block it until the next sweep. */
@@ -216,6 +231,7 @@ public final class RequestPacer {
             if (pacer != null) {
                 waits = true;
                 hasWaited = true;
+                pacer.promptResponses = 0;
                 if (!counts) {
                     pacer.count(this);
                 }
@@ -252,8 +268,9 @@ public final class RequestPacer {
             if (counts) {
                 pacing.uncount(this);
             }
+            pacing.recent.remove(this);
             if (answered && !hasWaited) {
-                pacing.credit += CREDIT_PER_RESPONSE;
+                pacing.promptResponses++;
             }
             pacing.startQueued(pacing.loop.now());
         }

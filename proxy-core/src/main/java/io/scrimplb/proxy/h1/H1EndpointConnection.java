@@ -283,6 +283,9 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         if (open != null) {
             open.config().setAutoRead(on);
         }
+        if (!on && window != null && body.remaining() > 0) {
+            window.expect(body.remaining());
+        }
     }
 
     @Override

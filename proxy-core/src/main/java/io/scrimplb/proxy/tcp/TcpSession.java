@@ -134,6 +134,12 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         if (unrouted != null) {
             return;
         }
+        InetSocketAddress from = ClientAddresses.of(client).client();
+        if (from != null && loop.memory().budget().isRefused(from.getAddress(), loop.now())) {
+            end(ErrorCause.MEMORY_LIMIT);
+            client.close();
+            return;
+        }
         Snapshot snapshot = context.snapshot();
         Upstream to = lookUp.apply(snapshot);
         if (to == null) {
@@ -146,7 +152,6 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         attempt.of(to);
         connectTimeout = snapshot.connectTimeout(to);
         tunnelIdle = snapshot.deadlines(to).tunnelIdle();
-        InetSocketAddress from = ClientAddresses.of(client).client();
         attempt.from(from == null ? null : from.getAddress(), listener.version());
         if (to.balancer().reads() && from != null) {
             attempt.describe(new BalancedSession(from.getAddress()));

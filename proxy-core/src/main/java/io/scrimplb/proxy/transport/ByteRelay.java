@@ -335,6 +335,9 @@ public final class ByteRelay implements Sweepable {
             return;
         }
         ending = how;
+        if (how != Ending.EVICTED && endpoint.isActive() && !ClientAddresses.isShared(client)) {
+            loop.memory().abandoned(ClientAddresses.clientKey(client), endpoint, movedBytes);
+        }
         close(how);
         events.ended(how);
     }

@@ -18,6 +18,9 @@ final class KernelBacklog {
     /** A socket is stuck if it has not moved a quarter of its queues in this time. */
     private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+    /** It is stalled if it has not done so since the last sweep. */
+    private static final long STALLED_NANOS = TimeUnit.MILLISECONDS.toNanos(Loop.SWEEP_MILLIS);
+
     private static final int MOVED_PART = 4;
 
     /** Sockets that were empty are measured again when the connection has moved this much. */
@@ -55,7 +58,12 @@ final class KernelBacklog {
     private long measuredMark;
 
     private long stuckBytes;
+    private long ceilingBytes;
     private int waitingResponses;
+
+    /** What the applications are assumed to hold of the waiting responses. */
+    private long applicationBytes;
+
     private boolean stopped;
 
     private KernelBacklog(long nowNanos) {
@@ -108,20 +116,26 @@ final class KernelBacklog {
         if (all) {
             measuredMark = mark;
         }
+        long readingStep = (long) waitingResponses * READING_BYTES;
         queued = false;
         stuckBytes = 0;
+        ceilingBytes = 0;
         waitingResponses = 0;
+        applicationBytes = 0;
         if (all || isHeldUp(client)) {
-            add(client, nowNanos);
+            KernelSocket.Queues queues = KernelSocket.queues(client);
+            if (add(client, queues, nowNanos)) {
+                ceilingBytes += queues.sendBytes() + pipedBytes(client);
+            }
         }
+        // Without waiting responses the step is 0, which restarts the timer.
+        long stillNanos = reading.still(mark, readingStep, nowNanos);
+        boolean connectionStalls = stillNanos >= STALLED_NANOS;
         holder.forEachEndpoint(endpoint -> {
             if (all || isHeldUp(endpoint)) {
-                boolean full = add(endpoint, nowNanos) >= FULL_QUEUE_BYTES || !KernelSocket.isAvailable(endpoint);
-                waitingResponses += full && !endpoint.config().isAutoRead() ? 1 : 0;
+                addEndpoint(endpoint, connectionStalls, nowNanos);
             }
         });
-        // Without waiting responses the step is 0, which restarts the timer.
-        long stillNanos = reading.still(mark, (long) waitingResponses * READING_BYTES, nowNanos);
         stopped = mark < FIRST_BYTES || stillNanos >= STOPPED_NANOS;
     }
 
@@ -129,15 +143,35 @@ final class KernelBacklog {
         return !socket.config().isAutoRead() || !SendBuffer.isSent(socket);
     }
 
-    /** Measures one socket, and returns the bytes in its receive queue. */
-    private int add(Channel socket, long nowNanos) {
-        KernelSocket.Queues queues = KernelSocket.queues(socket);
+    /** @param connectionStalls decides for a channel that cannot be measured, such as a stream of a tunnel */
+    private void addEndpoint(Channel endpoint, boolean connectionStalls, long nowNanos) {
+        KernelSocket.Queues queues = KernelSocket.queues(endpoint);
+        boolean measurable = KernelSocket.isAvailable(endpoint);
+        boolean stalled = measurable ? add(endpoint, queues, nowNanos) : connectionStalls;
+        long behind = 0;
+        if (!endpoint.config().isAutoRead() && (!measurable || queues.receiveBytes() >= FULL_QUEUE_BYTES)) {
+            behind = heldByApplication(endpoint, queues.receiveBytes());
+            waitingResponses++;
+            applicationBytes += behind;
+        }
+        if (stalled) {
+            ceilingBytes += queues.receiveBytes() + behind;
+        }
+    }
+
+    /** Estimates what an application holds of a response that is not read, beyond what the proxy's socket has received. */
+    static long heldByApplication(Channel endpoint, int receivedBytes) {
+        return Math.max(0, Math.min(APPLICATION_BYTES, ReceiveWindow.expectedBytes(endpoint) - receivedBytes));
+    }
+
+    /** Counts the queues of one socket, and returns whether it is stalled. */
+    private boolean add(Channel socket, KernelSocket.Queues queues, long nowNanos) {
         long bytes = (long) queues.receiveBytes() + queues.sendBytes() + pipedBytes(socket);
         if (bytes == 0) {
             if (wasQueued(socket)) {
                 socket.attr(OF_SOCKET).set(null);
             }
-            return 0;
+            return false;
         }
         queued = true;
         StallTimer timer = socket.attr(OF_SOCKET).get();
@@ -146,10 +180,11 @@ final class KernelBacklog {
             timer.restart(nowNanos);
             socket.attr(OF_SOCKET).set(timer);
         }
-        if (timer.still(KernelSocket.transferredBytes(socket), bytes / MOVED_PART, nowNanos) >= STUCK_NANOS) {
+        long stillNanos = timer.still(KernelSocket.transferredBytes(socket), bytes / MOVED_PART, nowNanos);
+        if (stillNanos >= STUCK_NANOS) {
             stuckBytes += bytes;
         }
-        return queues.receiveBytes();
+        return stillNanos >= STALLED_NANOS;
     }
 
     /** Bytes that wait for the socket in the pipe of a {@link SplicedDirection}. */
@@ -165,6 +200,14 @@ final class KernelBacklog {
 
     /** Bytes that count for the client's share: what is stuck and, if the connection has stopped reading, what the applications hold. */
     long shareBytes() {
-        return stuckBytes + (stopped ? (long) waitingResponses * APPLICATION_BYTES : 0);
+        return stuckBytes + (stopped ? applicationBytes : 0);
+    }
+
+    /**
+     * Bytes that count for the client's ceiling: its responses in the stalled sockets, and in the applications behind them. Uploads are left
+     * out, because a short pause of the application is not the client's fault.
+     */
+    long ceilingBytes() {
+        return ceilingBytes;
     }
 }

@@ -1,9 +1,13 @@
 package io.scrimplb.proxy.transport;
 
 import io.netty.util.internal.PlatformDependent;
+import java.net.InetAddress;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -27,6 +31,12 @@ public final class MemoryBudget {
     /** What one client may keep stuck in the kernel, however much of the budget is free. It is enough for ten paused downloads. */
     public static final long CLIENT_SHARE_BYTES = 12L << 20;
 
+    /**
+     * What the stalled responses of one client may hold, with the applications' sockets, even for a moment. A client that exceeds it is cut
+     * down to its share at once, and is {@linkplain #isRefused refused} for a while.
+     */
+    public static final long CLIENT_CEILING_BYTES = 2 * CLIENT_SHARE_BYTES;
+
     /** The JVM's limit for direct memory. */
     public static final long DIRECT_BYTES = PlatformDependent.maxDirectMemory();
 
@@ -35,6 +45,12 @@ public final class MemoryBudget {
 
     /** Bits of the hash that selects a counter in {@link #pacedRequests}. */
     private static final int COUNTER_BITS = 10;
+
+    /** How long a client is refused after it has exceeded the ceiling. Otherwise it could stall the next responses at once. */
+    private static final long REFUSAL_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** Clients that are refused at once. Further ones only lose their connections. */
+    static final int MAX_REFUSED = 1_024;
 
     private final long heapBytes;
     private final long bufferBytes;
@@ -45,6 +61,10 @@ public final class MemoryBudget {
     private final AtomicInteger[] pacedRequests =
             Stream.generate(AtomicInteger::new).limit(1 << COUNTER_BITS).toArray(AtomicInteger[]::new);
     private final long hashFactor = ThreadLocalRandom.current().nextLong() | 1;
+
+    /** When each refused client exceeded the ceiling, as {@link System#nanoTime()}. */
+    private final Map<Long, Long> refused = new ConcurrentHashMap<>();
+
     private final int loops;
     private volatile long reservedHeapBytes;
     private volatile long banBytes;
@@ -137,6 +157,28 @@ public final class MemoryBudget {
         return pacedRequests[(int) (client * hashFactor >>> (Long.SIZE - COUNTER_BITS))];
     }
 
+    /** Whether a client has just exceeded {@link #CLIENT_CEILING_BYTES}. Its new requests and sessions must not reach an application. */
+    public boolean isRefused(InetAddress client, long nowNanos) {
+        return !refused.isEmpty() && isRefused(ClientAddresses.clientKey(client), nowNanos);
+    }
+
+    boolean isRefused(long client, long nowNanos) {
+        Long sinceNanos = refused.get(client);
+        return sinceNanos != null && nowNanos - sinceNanos < REFUSAL_NANOS;
+    }
+
+    void refuse(long client, long nowNanos) {
+        if (refused.size() < MAX_REFUSED) {
+            refused.put(client, nowNanos);
+        }
+    }
+
+    void forgetOldRefusals(long nowNanos) {
+        if (!refused.isEmpty()) {
+            refused.values().removeIf(sinceNanos -> nowNanos - sinceNanos >= REFUSAL_NANOS);
+        }
+    }
+
     /** Returns what is used afterwards. */
     long add(Area area, long bytes) {
         return used[area.ordinal()].addAndGet(bytes);
@@ -150,13 +192,9 @@ public final class MemoryBudget {
         ledgers.add(ledger);
     }
 
-    /** What a client has used of its share on the other loops. */
-    long shareBytesElsewhere(long client, MemoryLedger caller) {
-        long bytes = 0;
-        for (MemoryLedger ledger : ledgers) {
-            bytes += ledger == caller ? 0 : ledger.shares().bytesOf(client);
-        }
-        return bytes;
+    /** The ledgers of all loops. Not to be changed. */
+    List<MemoryLedger> ledgers() {
+        return ledgers;
     }
 
     /** Makes the other loops count and evict soon, even if nothing happens on them. */

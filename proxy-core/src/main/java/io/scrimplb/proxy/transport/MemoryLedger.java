@@ -143,6 +143,20 @@ public final class MemoryLedger {
         return !throttled.isEmpty() && throttled.containsKey(client);
     }
 
+    /**
+     * A client that is no trusted proxy has left a transfer unfinished. If the endpoint was waiting for it, the transfer counts for the
+     * ceiling, because a client could otherwise replace its stalled responses before a sweep sees them.
+     *
+     * @param client as {@link ClientAddresses#clientKey}
+     * @param takenBytes what the client has taken on the stream or connection, and so has paid for with bandwidth
+     */
+    public void abandoned(long client, Channel endpoint, long takenBytes) {
+        long bytes = endpoint.config().isAutoRead() ? 0 : KernelBacklog.heldByApplication(endpoint, 0);
+        if (bytes > takenBytes && shares.abandon(client, bytes)) {
+            budget.refuse(client, loop.now());
+        }
+    }
+
     /** Any thread. */
     void auditSoon() {
         if (auditScheduled.compareAndSet(false, true)) {
@@ -321,7 +335,8 @@ public final class MemoryLedger {
 
     private void close(Sweepable holder) {
         Channel channel = holder.clientChannel();
-        if (channel != null && holder.kernelBytes() > 0) {
+        KernelBacklog backlog = KernelBacklog.of(channel);
+        if (channel != null && backlog != null && backlog.stuckBytes() + backlog.ceilingBytes() > 0) {
             LingeringClose.discardOnClose(channel);
             holder.forEachEndpoint(LingeringClose::discardOnClose);
         }

@@ -43,6 +43,7 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     /** Null until a transfer was long enough to ask the kernel. */
     private @Nullable Boolean distant;
 
+    private long expectedBytes = Long.MAX_VALUE;
     private int keptUpBytes;
     private boolean paused;
     private long pausedNanos;
@@ -89,8 +90,20 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
         return wide;
     }
 
+    /** Reading pauses while so many bytes of the current transfer are still to come. */
+    public void expect(long bytes) {
+        expectedBytes = bytes;
+    }
+
+    /** What was still to come when the channel's current transfer last paused, or {@link Long#MAX_VALUE} if it is unknown. */
+    static long expectedBytes(Channel channel) {
+        ReceiveWindow window = of(channel);
+        return window == null ? Long.MAX_VALUE : window.expectedBytes;
+    }
+
     /** The transfer is complete. What its client has read proves nothing about the next one. */
     public void restart() {
+        expectedBytes = Long.MAX_VALUE;
         keptUpBytes = 0;
     }
 

@@ -18,6 +18,8 @@ import io.scrimplb.proxy.transport.MemoryBudget.Area;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
@@ -32,6 +34,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Data that is stuck in socket buffers counts for the memory budget, and each client may cause only its share of that. */
 class KernelMemoryTest {
@@ -54,11 +58,14 @@ class KernelMemoryTest {
     /** Holds the responses until so many requests have arrived. To the proxy they look like long polls, which it does not hold back. */
     private volatile CountDownLatch together = new CountDownLatch(0);
 
+    private volatile long firstByteNanos;
+
     @BeforeEach
     void serve() {
         Assumptions.assumeTrue(Epoll.isAvailable(), "only Linux tells what a socket holds");
         endpoint = proxy.with(HttpEndpoint.startWithSmallBuffers(exchange -> {
             awaitOtherRequests();
+            LockSupport.parkNanos(firstByteNanos);
             boolean upgrades = exchange.target().equals("/socket");
             int size = upgrades ? LARGE : Integer.parseInt(exchange.target().substring(1));
             exchange.raw(
@@ -132,8 +139,20 @@ class KernelMemoryTest {
         return proxy.with(RawClient.connect(proxy.web(), SMALL_BUFFER));
     }
 
+    private RawClient clientAt(String address) throws IOException {
+        return proxy.with(RawClient.over(
+                new Socket(proxy.web().getAddress(), proxy.web().getPort(), InetAddress.getByName(address), 0)));
+    }
+
     private void awaitCutDownTo(int connections) {
         await().until(() -> budget().evicted() > 0 && endpoint.open() <= connections);
+    }
+
+    private static void fetchSmallFiles(H2Client client, int count) throws IOException {
+        for (int i = 0; i < count; i++) {
+            client.get("a.test", "/5");
+        }
+        readData(client, count * 5L);
     }
 
     private static void readData(H2Client client, long bytes) throws IOException {
@@ -211,15 +230,59 @@ class KernelMemoryTest {
         readData(withWindow(100, 100, 5), 100 * 5);
     }
 
+    /** The application answers the last requests only when it has them all. On a connection that is still paced, that takes 1.5 seconds. */
+    @Test
+    @Tag(Part.TIMING)
+    void aLoadTestOutgrowsThePacing() throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        H2Client load = withWindow(100, 0, 0);
+        for (int round = 0; round < 20; round++) {
+            fetchSmallFiles(load, 100);
+        }
+        together = new CountDownLatch(100);
+        long begin = System.nanoTime();
+
+        fetchSmallFiles(load, 100);
+
+        assertThat(System.nanoTime() - begin).isLessThan(TimeUnit.SECONDS.toNanos(1));
+    }
+
     @EveryTransport
     void aClientThatStallsLosesItsResponsesAndAnotherIsServed(Transport transport) throws IOException {
         proxy.on(transport).start(SpecBuilder.webTo(endpoint.address()));
-        RawClient honest = proxy.client();
+        RawClient honest = clientAt("127.0.0.2");
 
         stall(1, 64);
 
         awaitCutDownTo(0);
         assertThat(honest.get("a.test", "/5").status()).isEqualTo(200);
+    }
+
+    @Test
+    void aClientBeyondItsCeilingGetsNoNewRequestsThrough() throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        stallBeyondCeiling();
+        int requests = endpoint.requests();
+
+        assertThat(proxy.client().get("a.test", "/5").status()).isEqualTo(503);
+        assertThat(withWindow(100_000, 0, 0).fetch("a.test", "/5").status()).isEqualTo(503);
+        assertThat(endpoint.requests()).isEqualTo(requests);
+    }
+
+    @Test
+    @Tag(Part.TIMING)
+    void aRefusedClientIsServedAgainLater() {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        stallBeyondCeiling();
+
+        await().until(() -> proxy.client().get("a.test", "/5").status() == 200);
+    }
+
+    /** The client takes the beginning of each response, so its share alone would give it five seconds. */
+    private void stallBeyondCeiling() {
+        together = new CountDownLatch(50);
+        withWindow(2_000, 50, LARGE);
+        awaitCutDownTo(0);
     }
 
     /** No connection exceeds the share alone, and neither do those of one event loop. */
@@ -372,10 +435,15 @@ class KernelMemoryTest {
         await().until(() -> budget().used(Area.KERNEL) == 0);
     }
 
-    /** The connections in the pool have served fast downloads, and the browser then reads nothing for two seconds. */
-    @Test
+    /**
+     * The connections in the pool have served fast downloads. The browser takes the small files of a page, asks for its images, and then reads
+     * nothing for two seconds.
+     */
+    @ParameterizedTest(name = "after {0} small files, with the first byte after {1} ms")
+    @CsvSource({"0,0,12", "100,0,12", "100,200,25"})
     @Tag(Part.TIMING)
-    void aBrowserWithAHundredLargeResponsesSurvivesAGap() throws IOException {
+    void aBrowserWithAHundredLargeResponsesSurvivesAGap(int smallFiles, int lateMillis, int stalled)
+            throws IOException {
         proxy.loops(1).start(SpecBuilder.webTo(endpoint.address()));
         int size = 1 << 20;
         H2Client browser = proxy.with(H2Client.small(proxy.web(), H2Frame.INITIAL_WINDOW_SIZE, 6 << 20))
@@ -383,20 +451,26 @@ class KernelMemoryTest {
                 .keepingWindows();
         List<RawClient> earlier = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
-            RawClient fast = proxy.client();
+            RawClient fast = clientAt("127.0.1." + (1 + i));
             fast.head("GET /" + 2 * size + " HTTP/1.1", "Host: a.test").responseHead();
             earlier.add(fast);
         }
         for (RawClient fast : earlier) {
             fast.exactly(2 * size);
         }
+        await().until(() -> budget().used(Area.KERNEL) == 0);
+        fetchSmallFiles(browser, smallFiles);
+        firstByteNanos = TimeUnit.MILLISECONDS.toNanos(lateMillis);
         for (int i = 0; i < 100; i++) {
             browser.get("a.test", "/" + size);
         }
 
-        await().until(() -> budget().used(Area.KERNEL) > 0);
+        // Only sockets that have been stuck for two seconds count, so this is the gap.
+        await().until(() -> budget().used(Area.KERNEL) > (long) stalled * PIECE.length);
+        assertThat(endpoint.requests() - earlier.size() - smallFiles).isBetween(stalled, 36);
 
         readData(browser, 100L * size);
         assertThat(budget().evicted()).isZero();
+        assertThat(browser.fetch("a.test", "/5").status()).isEqualTo(200);
     }
 }

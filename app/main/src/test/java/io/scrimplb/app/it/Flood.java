@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import java.nio.ByteBuffer;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -44,13 +45,21 @@ enum Flood {
         return text.getBytes(ISO_8859_1);
     }
 
-    /** An HTTP/2 connection that asks for /large so many times, and gives the responses no window. */
-    static byte[] largeResponsesWithoutWindow(int requests) {
-        StringBuilder text =
-                new StringBuilder(Frames.PREFACE).append(Frames.frame(Frames.SETTINGS, 0, 0, "\0\4\0\0\0\0"));
-        for (int i = 0; i < requests; i++) {
-            text.append(Frames.frame(
-                    Frames.HEADERS, Frames.END_HEADERS | Frames.END_STREAM, 2 * i + 1, "\202\206\4\6/large\1\1a"));
+    /** The start of an HTTP/2 connection that takes so many bytes of each response. The window of the connection is no limit. */
+    static byte[] prefaceWithWindow(int bytes) {
+        String window = new String(ByteBuffer.allocate(4).putInt(bytes).array(), ISO_8859_1);
+        return (Frames.PREFACE
+                        + Frames.frame(Frames.SETTINGS, 0, 0, "\0\4" + window)
+                        + Frames.frame(Frames.WINDOW_UPDATE, 0, 0, "\177\0\0\0"))
+                .getBytes(ISO_8859_1);
+    }
+
+    /** HTTP/2 requests for a path, on a connection that has carried {@code earlier} requests. */
+    static byte[] requests(int earlier, int requests, String path) {
+        StringBuilder text = new StringBuilder();
+        String fields = "\202\206\4" + (char) path.length() + path + "\1\1a";
+        for (int i = earlier; i < earlier + requests; i++) {
+            text.append(Frames.frame(Frames.HEADERS, Frames.END_HEADERS | Frames.END_STREAM, 2 * i + 1, fields));
         }
         return text.toString().getBytes(ISO_8859_1);
     }
@@ -61,6 +70,7 @@ enum Flood {
         private static final int HEADERS = 1;
         private static final int RST_STREAM = 3;
         private static final int SETTINGS = 4;
+        private static final int WINDOW_UPDATE = 8;
         private static final int CONTINUATION = 9;
         private static final int END_STREAM = 1;
         private static final int END_HEADERS = 4;
@@ -103,7 +113,9 @@ enum Flood {
         }
 
         private static String frame(int type, int flags, int stream, String payload) {
-            int[] header = {0, payload.length() >> 8, payload.length() & 0xff, type, flags, 0, 0, 0, stream};
+            int[] header = {
+                0, payload.length() >> 8, payload.length() & 0xff, type, flags, 0, 0, stream >> 8, stream & 0xff
+            };
             return new String(header, 0, header.length) + payload;
         }
     }

@@ -103,9 +103,7 @@ class StalledClientsIT {
                 .handler(new Stalling());
 
         for (int i = 0; i < MANY; i++) {
-            // Each from its own address, because one client would exceed its share before the buffers become scarce.
-            InetSocketAddress from = new InetSocketAddress("127.0." + (1 + i / 250) + "." + (1 + i % 250), 0);
-            stalling.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), from)
+            stalling.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), ownAddress(i))
                     .sync();
             if (i % 10 == 0) {
                 assertServed(i + 1);
@@ -119,6 +117,11 @@ class StalledClientsIT {
         assertServed(MANY);
         assertThat(metric(balancer, TAKEN)).isPositive().isLessThanOrEqualTo(TAKEN_AT_MOST);
         tellBuffers(balancer, "buffers with pieces of " + AWKWARD + " bytes");
+    }
+
+    /** Each client has its own address, because one client would exceed its share before the buffers become scarce. */
+    private static InetSocketAddress ownAddress(int client) {
+        return new InetSocketAddress("127.0." + (1 + client / 250) + "." + (1 + client % 250), 0);
     }
 
     private Site.Balancer balancer() throws IOException {
@@ -193,6 +196,7 @@ class StalledClientsIT {
         Socket client = new Socket();
         stalled.add(client);
         client.setReceiveBufferSize(RECEIVE_BYTES);
+        client.bind(ownAddress(stalled.size()));
         client.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 5_000);
         client.getOutputStream().write(request("/large"));
     }
