@@ -8,6 +8,7 @@ import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.routing.ListenerHandle;
+import io.scrimplb.proxy.transport.Sweepable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +19,9 @@ public interface ClientStream {
     ListenerHandle listener();
 
     ClientPeer peer();
+
+    /** What reports the memory of this stream to the budget, which is normally its connection. */
+    Sweepable holder();
 
     ByteBufAllocator alloc();
 

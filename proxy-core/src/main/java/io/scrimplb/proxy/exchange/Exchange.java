@@ -17,7 +17,6 @@ import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.RequestCounters;
-import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.proxy.upstream.Attempt;
@@ -284,9 +283,8 @@ public final class Exchange {
     /** The client's connection or stream has ended. */
     public void clientGone() {
         Channel own = endpoint == null ? null : endpoint.ownChannel();
-        InetAddress address = client().peer().inet();
-        if (own != null && !snapshot().trusted(client().listener()).contains(address)) {
-            resources.loop().memory().abandoned(ClientAddresses.clientKey(address), own, client().bytesTaken());
+        if (own != null) {
+            resources.loop().memory().abandoned(client().holder(), own);
         }
         dropEndpoint();
         end(ErrorCause.CLIENT_ABORTED);

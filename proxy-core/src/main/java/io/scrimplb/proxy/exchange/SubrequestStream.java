@@ -269,6 +269,11 @@ final class SubrequestStream implements ClientStream, Sweepable {
     }
 
     @Override
+    public Sweepable holder() {
+        return this;
+    }
+
+    @Override
     public ClientPeer peer() {
         return peer;
     }

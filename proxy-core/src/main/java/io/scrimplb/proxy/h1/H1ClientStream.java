@@ -18,6 +18,7 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.tls.TlsSession;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.SendBuffer;
+import io.scrimplb.proxy.transport.Sweepable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -145,6 +146,11 @@ final class H1ClientStream implements ClientStream {
     @Override
     public ListenerHandle listener() {
         return listener;
+    }
+
+    @Override
+    public Sweepable holder() {
+        return connection;
     }
 
     @Override

@@ -22,6 +22,7 @@ import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.transport.ByteRelay;
 import io.scrimplb.proxy.transport.Footprint;
+import io.scrimplb.proxy.transport.Sweepable;
 import java.net.InetAddress;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -445,6 +446,11 @@ final class H2ClientStream implements ClientStream, H2Stream {
     @Override
     public @Nullable RequestPacer pacer() {
         return connection.pacer();
+    }
+
+    @Override
+    public Sweepable holder() {
+        return connection;
     }
 
     @Override

@@ -43,6 +43,7 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.transport.Footprint;
+import io.scrimplb.proxy.transport.Sweepable;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.Arrays;
@@ -451,6 +452,11 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
     @Override
     public @Nullable RequestPacer pacer() {
         return connection.pacer();
+    }
+
+    @Override
+    public Sweepable holder() {
+        return connection;
     }
 
     @Override

@@ -335,8 +335,8 @@ public final class ByteRelay implements Sweepable {
             return;
         }
         ending = how;
-        if (how != Ending.EVICTED && endpoint.isActive() && !ClientAddresses.isShared(client)) {
-            loop.memory().abandoned(ClientAddresses.clientKey(client), endpoint, movedBytes);
+        if (how != Ending.EVICTED && endpoint.isActive()) {
+            loop.memory().abandoned(this, endpoint);
         }
         close(how);
         events.ended(how);

@@ -144,15 +144,18 @@ public final class MemoryLedger {
     }
 
     /**
-     * A client that is no trusted proxy has left a transfer unfinished. If the endpoint was waiting for it, the transfer counts for the
-     * ceiling, because a client could otherwise replace its stalled responses before a sweep sees them.
-     *
-     * @param client as {@link ClientAddresses#clientKey}
-     * @param takenBytes what the client has taken on the stream or connection, and so has paid for with bandwidth
+     * A client has left a transfer unfinished. If the endpoint was waiting for it, the transfer counts for the ceiling, because a client could
+     * otherwise replace its stalled responses before a sweep sees them. A connection that has moved more than the endpoint holds is exempt, so
+     * that the end of a load test is not punished.
      */
-    public void abandoned(long client, Channel endpoint, long takenBytes) {
-        long bytes = endpoint.config().isAutoRead() ? 0 : KernelBacklog.heldByApplication(endpoint, 0);
-        if (bytes > takenBytes && shares.abandon(client, bytes)) {
+    public void abandoned(Sweepable holder, Channel endpoint) {
+        Channel channel = holder.clientChannel();
+        if (channel == null || endpoint.config().isAutoRead() || ClientAddresses.isShared(channel)) {
+            return;
+        }
+        long client = ClientAddresses.clientKey(channel);
+        long bytes = KernelBacklog.heldByApplication(endpoint, 0);
+        if (bytes > holder.progressMark() && shares.abandon(client, bytes)) {
             budget.refuse(client, loop.now());
         }
     }
