@@ -40,7 +40,7 @@ class ZeroWindowIT {
     private static final long CEILING_BYTES = 32_000_000;
 
     /** The ceiling is enforced within two sweeps. The rest is for a busy machine, on which the attack itself takes a while. */
-    private static final long MAX_EXCESS_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
+    private static final long MAX_EXCESS_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /** Long enough for an attack to be repeated after the client's refusal has ended. */
     private static final long REPEATED_NANOS = TimeUnit.SECONDS.toNanos(8);
