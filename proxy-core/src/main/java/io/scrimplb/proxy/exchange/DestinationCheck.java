@@ -159,12 +159,16 @@ final class DestinationCheck {
             return found;
         }
         List<FilterChain> siblings = siblings(head, destination.decoded());
-        if (destination.anyReading(reading -> !siblings(head, reading).equals(siblings))) {
+        int reach = 0;
+        for (String prefix : sitePrefixes(head)) {
+            reach = Math.max(reach, routes.reach(head, prefix, destination));
+        }
+        if (destination.anyReading(reach, reading -> !siblings(head, reading).equals(siblings))) {
             found.add(refused -> RequestPath.AMBIGUOUS);
             return found;
         }
         Set<FilterChain> protecting = new LinkedHashSet<>(siblings);
-        for (RequestPath.Alias alias : destination.aliases()) {
+        for (RequestPath.Alias alias : destination.aliases(reach)) {
             List<FilterChain> ofAlias = siblings(head, alias.path());
             // A route for /index.php/public is an intended exception from the protection of the directory above it.
             if (!ofAlias.isEmpty()) {
@@ -182,10 +186,7 @@ final class DestinationCheck {
      */
     private List<FilterChain> siblings(RequestHead head, String path) {
         List<FilterChain> siblings = new ArrayList<>(0);
-        String requested = head.path().decoded();
-        int slash = 0;
-        for (int segments = 0; slash >= 0 && segments <= MAX_PREFIX_SEGMENTS; segments++) {
-            String prefix = requested.substring(0, slash);
+        for (String prefix : sitePrefixes(head)) {
             String outside = prefix + path;
             Predicate<Route> protects = other -> other.filters() != null
                     && other.filters().decidesAccess()
@@ -195,9 +196,20 @@ final class DestinationCheck {
             if (other != null && protects.test(other)) {
                 siblings.add(other.filters());
             }
-            slash = requested.indexOf('/', slash + 1);
         }
         return siblings;
+    }
+
+    /** The prefixes under which the whole site may be served, beginning with the empty one. */
+    private static List<String> sitePrefixes(RequestHead head) {
+        List<String> prefixes = new ArrayList<>();
+        String requested = head.path().decoded();
+        for (int slash = 0;
+                slash >= 0 && prefixes.size() <= MAX_PREFIX_SEGMENTS;
+                slash = requested.indexOf('/', slash + 1)) {
+            prefixes.add(requested.substring(0, slash));
+        }
+        return prefixes;
     }
 
     /**
@@ -236,7 +248,7 @@ final class DestinationCheck {
                 return false;
             }
             if (path.text().length() > MAX_PREDICTED_DIRECTORY_BYTES
-                    || path.anyReading(reading -> !reading.equals(directory))) {
+                    || path.anyReading(directory.length(), reading -> !reading.equals(directory))) {
                 // Checking a crafted path again for each index file would multiply the work.
                 return true;
             }

@@ -9,6 +9,7 @@ import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.routing.RouteTable;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.upstream.Upstream;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -45,10 +46,6 @@ final class RequestRouter {
                 && (found == null || found.filters() == null || !found.filters().readsPath())) {
             return applicationOf(found);
         }
-        if (head.path().isTooLong()) {
-            reply = RequestPath.AMBIGUOUS;
-            return null;
-        }
         head.normalisePath();
         return applicationOf(divided ? matchAllReadings(head, routes) : found);
     }
@@ -56,7 +53,8 @@ final class RequestRouter {
     /** An application that is routed for {@code /public} must not get a path that it may read as {@code /admin}. */
     private @Nullable Route matchAllReadings(RequestHead head, RouteTable routes) {
         Route found = match(head, head.path().decoded(), routes);
-        if (head.path().anyReading(reading -> !Objects.equals(match(head, reading, routes), found))) {
+        int reach = Math.max(routes.reach(head, "", head.path()), head.path().reach(List.of(AcmeChallengeFilter.PATH)));
+        if (head.path().anyReading(reach, reading -> !Objects.equals(match(head, reading, routes), found))) {
             reply = RequestPath.AMBIGUOUS;
             return null;
         }

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.filter;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.scrimplb.proxy.http.Ascii;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderField;
@@ -10,6 +12,7 @@ import io.scrimplb.proxy.spec.Condition;
 import io.scrimplb.proxy.spec.PathPrefix;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 import java.net.InetAddress;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -26,6 +29,7 @@ final class ConditionMatcher {
     private final List<String> prefixes;
     private final List<String> exactPaths;
     private final List<String> suffixes;
+    private final int shortestSuffix;
     private final TrustedNetworks clients;
 
     private final Reading reading;
@@ -55,6 +59,7 @@ final class ConditionMatcher {
                 .toList());
         suffixes = List.copyOf(
                 condition.suffixes().stream().map(RequestPath::bytesOf).toList());
+        shortestSuffix = suffixes.stream().mapToInt(String::length).min().orElse(0);
         clients = condition.clients().isEmpty() ? TrustedNetworks.ALL : TrustedNetworks.parse(condition.clients());
     }
 
@@ -65,6 +70,7 @@ final class ConditionMatcher {
         this.prefixes = prefixes;
         this.exactPaths = exactPaths;
         this.suffixes = model.suffixes;
+        this.shortestSuffix = model.shortestSuffix;
         this.clients = model.clients;
     }
 
@@ -150,16 +156,21 @@ final class ConditionMatcher {
     }
 
     /** Whether an {@linkplain RequestPath#aliases alias} of a path fits the prefixes and exact paths. Only protection covers aliases. */
-    boolean fitsAlias(RequestPath path) {
+    boolean fitsAlias(RequestPath path, int reach) {
         if (!lenient || (prefixes.isEmpty() && exactPaths.isEmpty())) {
             return false;
         }
-        for (RequestPath.Alias alias : path.aliases()) {
+        for (RequestPath.Alias alias : path.aliases(reach)) {
             if (fitsPath(alias.path())) {
                 return true;
             }
         }
         return false;
+    }
+
+    /** The {@link RequestPath#reach} of its prefixes and exact paths. */
+    int reach(RequestPath path) {
+        return Math.max(path.reach(prefixes), path.reach(exactPaths));
     }
 
     boolean readsPath() {
@@ -172,13 +183,48 @@ final class ConditionMatcher {
     }
 
     /** If programs disagree about a suffix, the filter applies, so that a name such as {@code a.css;v=1} is not refused. */
-    private boolean fitsSuffix(RequestPath path) {
+    boolean fitsSuffix(RequestPath path) {
         if (suffixes.isEmpty()) {
             return true;
         }
-        return reading == Reading.NARROW
-                ? !path.anyReading(other -> !resourceHasSuffix(other))
-                : path.anyReading(this::anySegmentHasSuffix);
+        if (reading == Reading.NARROW) {
+            return allResourcesHaveSuffix(path);
+        }
+        boolean colonEndsName = lenient && path.mayHaveStream();
+        if (anyNameHasSuffix(path.fullyDecoded(), colonEndsName)) {
+            return true;
+        }
+        // Decoding too often hides a suffix only if its first character can be a digit of an escape, as with "db" in
+        // "a%25db".
+        return path.decoded().indexOf('%') >= 0
+                && suffixes.stream().anyMatch(suffix -> HexFormat.isHexDigit(suffix.charAt(0)))
+                && path.anyReading(path.text().length(), other -> anyNameHasSuffix(other, colonEndsName));
+    }
+
+    private boolean allResourcesHaveSuffix(RequestPath path) {
+        String decoded = path.fullyDecoded();
+        if (path.mayHaveStream()) {
+            return false;
+        }
+        return path.mayLoseSegments() || mayEndEarlier(decoded)
+                ? !path.anyReading(path.text().length(), other -> !resourceHasSuffix(other))
+                : hasSuffixAt(decoded, decoded.length())
+                        && hasSuffixAt(path.text(), path.text().length());
+    }
+
+    /** Whether some program may find the name of the resource before the end of a fully decoded path. */
+    private static boolean mayEndEarlier(String path) {
+        byte[] bytes = path.getBytes(ISO_8859_1);
+        for (int i = 0; i < bytes.length; i++) {
+            byte b = bytes[i];
+            if ((b != '/' && RequestPath.endsName(b))
+                    || (b == '.'
+                            && i + SCRIPT.length() <= bytes.length
+                            && Ascii.equals(bytes, i, i + SCRIPT.length(), SCRIPT))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** The resource is the first script in the path, or else the last segment. */
@@ -187,22 +233,23 @@ final class ConditionMatcher {
         return hasSuffixAt(path, script < 0 ? path.length() : script + SCRIPT.length());
     }
 
-    private boolean anySegmentHasSuffix(String path) {
-        for (int end = 1; end <= path.length(); end++) {
-            if ((end == path.length() || RequestPath.isSeparator(path.charAt(end)))
-                    && hasSuffixAt(path, lenient ? withoutPadding(path, end) : end)) {
-                return true;
+    private boolean anyNameHasSuffix(String path, boolean colonEndsName) {
+        int start = 0;
+        // The end of the current name without the blanks, and for protection the dots, that some programs ignore.
+        int end = 0;
+        byte[] bytes = path.getBytes(ISO_8859_1);
+        for (int i = 0; i <= bytes.length; i++) {
+            int c = i < bytes.length ? bytes[i] : '/';
+            if (RequestPath.endsName(c) || (colonEndsName && c == ':')) {
+                if (end - start >= shortestSuffix && hasSuffixAt(path, end)) {
+                    return true;
+                }
+                start = i + 1;
+            } else if (!RequestPath.isPadding(c) || (c == '.' && !lenient)) {
+                end = i + 1;
             }
         }
         return false;
-    }
-
-    private static int withoutPadding(String path, int end) {
-        int left = end;
-        while (left > 0 && RequestPath.isPadding(path.charAt(left - 1))) {
-            left--;
-        }
-        return left;
     }
 
     private boolean hasSuffixAt(String path, int end) {

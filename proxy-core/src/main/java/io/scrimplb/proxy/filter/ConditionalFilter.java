@@ -204,20 +204,22 @@ final class ConditionalFilter implements RequestFilter {
         }
         // For each exception, its verdict if only its paths remain to be compared.
         @Nullable Verdict[] exemptions = new Verdict[rule.unless.size()];
+        int reach = rule.when.reach(path);
         for (int i = 0; i < exemptions.length; i++) {
             ConditionMatcher exception = rule.unless.get(i);
             if (exception.mismatch(head, client, trusted, path) != null) {
                 continue;
             }
+            reach = Math.max(reach, exception.reach(path));
             if (!decidesAccess || !head.methodIs("OPTIONS") || !exception.excludesGet()) {
                 exemptions[i] = new Verdict(null, i);
             } else if (Preflight.canRestrict(head)) {
                 exemptions[i] = preflight;
             }
         }
-        boolean aliasFits = rule.when.fitsAlias(path);
+        boolean aliasFits = rule.when.fitsAlias(path, reach);
         Verdict verdict = judge(rule, exemptions, path.decoded(), aliasFits);
-        return path.anyReading(reading -> judge(rule, exemptions, reading, aliasFits).action != verdict.action)
+        return path.anyReading(reach, reading -> judge(rule, exemptions, reading, aliasFits).action != verdict.action)
                 ? undecided
                 : verdict;
     }

@@ -337,6 +337,15 @@ public final class FilterChain {
         return rewrites.stream().anyMatch(rewrite -> rewrite.filter().mayRewrite(from, to));
     }
 
+    /** The length in bytes of the longest prefix that a rewrite puts in front of a path. */
+    public int rewriteReach() {
+        int reach = 0;
+        for (int i = 0; i < rewrites.size(); i++) {
+            reach = Math.max(reach, rewrites.get(i).filter().newPrefixLength());
+        }
+        return reach;
+    }
+
     /** Whether any filter decides who may use the application. */
     public boolean decidesAccess() {
         return !accessProtection.isEmpty();

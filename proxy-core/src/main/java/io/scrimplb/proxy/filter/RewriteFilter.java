@@ -109,7 +109,7 @@ final class RewriteFilter implements RequestFilter {
         RequestHead head = request.head();
         RequestPath asked = head.path();
         String prefix = prefixOf(asked.decoded());
-        if (asked.anyReading(reading -> !Objects.equals(prefixOf(reading), prefix))) {
+        if (asked.anyReading(asked.reach(prefixes), reading -> !Objects.equals(prefixOf(reading), prefix))) {
             return RequestPath.AMBIGUOUS;
         }
         if (prefix == null) {
@@ -124,7 +124,8 @@ final class RewriteFilter implements RequestFilter {
         String inside = RequestPath.bare(path);
         RequestPath rewritten = RequestPath.of(rest.isEmpty() ? path : inside + rest);
         // No program may find a way out of the new prefix.
-        if (rewritten.anyReading(reading -> !RequestPath.isWithin(reading, newPrefix, false))) {
+        int reach = rewritten.reach(List.of(newPrefix));
+        if (rewritten.anyReading(reach, reading -> !RequestPath.isWithin(reading, newPrefix, false))) {
             return RequestPath.AMBIGUOUS;
         }
         target.path(rewritten, inside, encoded(prefix));
@@ -132,6 +133,11 @@ final class RewriteFilter implements RequestFilter {
             request.editRequest(HeaderEdit.set(PREFIX_HEADER, encoded(prefix)));
         }
         return null;
+    }
+
+    /** The length in bytes of the prefix that it puts in front of a path. */
+    int newPrefixLength() {
+        return newPrefix.length();
     }
 
     /** Whether replacing a prefix turns one decoded path into another, if case is ignored. */

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Node reads a backslash as a slash, and some frameworks decode twice. A decision is therefore safe only if it holds for {@linkplain
  * #anyReading every reading}. Protection reaches further: it ignores case, and also covers the {@linkplain #aliases aliases} of a path.
  *
- * <p>In all strings of this class, one character stands for one byte. Immutable and thread-safe.
+ * <p>In all strings of this class, one character stands for one byte. A path belongs to one request, and is used by one thread at a time.
  */
 public final class RequestPath {
     /** Also stands for the target {@code *} and for a target without a path. */
@@ -37,18 +37,32 @@ public final class RequestPath {
 
     /**
      * A path also counts as ambiguous if checking it takes more work than this, so that a crafted path cannot occupy an event loop. Each
-     * pass over a reading counts the {@link #cost} of that reading. A path of 8 KiB with encoded slashes stays within the limit.
+     * pass over a reading counts the {@link #cost} of that reading, after it has been {@linkplain #shorten shortened}.
      */
-    private static final int MAX_WORK = 160 * 1024;
+    private static final int MAX_WORK = 32 * 1024;
 
-    /** The passes that normalise and decode a path before its readings are searched. {@link #isTooLong} applies the limit to them. */
-    private static final int PASSES_PER_PATH = 6;
-
-    /** Passes over each reading for choosing its steps, finding its aliases and comparing it with rules. Each step adds one more. */
+    /** Passes over each reading for shortening it, choosing its steps, finding its aliases and comparing it with rules. Each step adds one more. */
     private static final int PASSES_PER_READING = 3;
+
+    /** A longer reading would exceed {@link #MAX_WORK} together with the readings that it leads to. */
+    private static final int MAX_READING_BYTES = MAX_WORK / 16;
 
     /** PHP frameworks also serve each of their pages below this script, so that {@code /index.php/admin} is {@code /admin}. */
     private static final String FRONT_CONTROLLER = "/index.php/";
+
+    // Several loops run over the whole of a long path, so they look up what a byte means.
+    private static final boolean[] SEPARATORS = new boolean[256];
+    private static final int[] HEX_DIGITS = new int[256];
+
+    static {
+        for (int b = 0; b < 256; b++) {
+            SEPARATORS[b] = "/\\;?#".indexOf(b) >= 0;
+            HEX_DIGITS[b] = Character.digit(b, 16);
+        }
+    }
+
+    /** No more of the {@link #beginning} is determined. A rule that agrees with so many bytes is compared with each reading. */
+    private static final int MAX_BEGINNING_BYTES = 256;
 
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
@@ -75,7 +89,7 @@ public final class RequestPath {
                 // Jetty and Spring leave encoded slashes alone.
                 new Step("%", path -> decode(path, b -> b != '/')),
                 new Step("/", RequestPath::mergeSlashes),
-                new Step(".", RequestPath::removeDotSegments),
+                new Step(".", path -> removeDotSegments(path, false)),
                 // Servlet containers remove parameters, and some routers stop at the first one.
                 new Step(";", RequestPath::removeParameters),
                 new Step(";", path -> indexOf(path, ';', 0)),
@@ -91,10 +105,20 @@ public final class RequestPath {
 
     private final String text;
 
-    // Computed on first use. Threads may race to do so, because the results are equal and immutable.
+    // Computed on first use. Threads may race to do so for ROOT, because its results are equal and immutable.
     private @Nullable String decoded;
+    private @Nullable String fullyDecoded;
+    private @Nullable String beginning;
+    private @Nullable Boolean mayLoseSegments;
+    private @Nullable Boolean mayHaveStream;
     private @Nullable List<String> readings;
     private @Nullable List<Alias> aliases;
+
+    /** The number of leading bytes for which {@link #readings} and {@link #aliases} are complete. */
+    private int knownReach;
+
+    /** The smallest reach for which the path has turned out to have too many readings. */
+    private int failedReach = Integer.MAX_VALUE;
 
     /**
      * Another name under which some programs know the resource at a path.
@@ -126,10 +150,13 @@ public final class RequestPath {
         return true;
     }
 
-    /** Whether a segment of the path in {@code bytes} ends with a dot or is the front controller of PHP. Allocates nothing. */
+    /** Whether a segment of the path in {@code bytes} ends with a dot, names a stream or is the front controller. Allocates nothing. */
     public static boolean mayHaveAliases(byte[] bytes, int from, int to) {
         int size = FRONT_CONTROLLER.length();
         for (int end = from + 1; end <= to; end++) {
+            if (end < to && isStreamType(bytes, end)) {
+                return true;
+            }
             if (end < to && bytes[end] != '/') {
                 continue;
             }
@@ -176,11 +203,6 @@ public final class RequestPath {
         return null;
     }
 
-    /** Whether a path that is not plain must be refused before it is even normalised, because that would take too much work. */
-    public boolean isTooLong() {
-        return PASSES_PER_PATH * cost(text.getBytes(ISO_8859_1)) > MAX_WORK;
-    }
-
     /** The path as it is written in a request. */
     public String text() {
         return text;
@@ -191,7 +213,7 @@ public final class RequestPath {
      * stays as it is, including {@code %2F} and {@code %25}. The result is never longer than this path.
      */
     public RequestPath normalised() {
-        String normal = resolve(edit(text, path -> decode(path, RequestPath::isUnreserved)));
+        String normal = resolve(decode(text, RequestPath::isUnreserved));
         return normal.equals(text) ? this : new RequestPath(normal);
     }
 
@@ -199,7 +221,7 @@ public final class RequestPath {
     public String decoded() {
         String known = decoded;
         if (known == null) {
-            known = isPlain() ? text : resolve(decode(text));
+            known = resolve(decode(text));
             decoded = known;
         }
         return known;
@@ -211,11 +233,70 @@ public final class RequestPath {
     }
 
     /**
+     * The reading in which no escape and no overlong UTF-8 is left, however deeply they are nested. Nothing is removed from it, so it has
+     * every name and every separator that any program can find.
+     */
+    public String fullyDecoded() {
+        String known = fullyDecoded;
+        if (known == null) {
+            known = text.indexOf('%') < 0 ? text : edit(text, RequestPath::decodeFully);
+            fullyDecoded = known;
+        }
+        return known;
+    }
+
+    /** The text with which all readings and aliases of this path begin. It may end inside a segment, and it may be empty. */
+    public String beginning() {
+        String known = beginning;
+        if (known == null) {
+            int end = 0;
+            int limit = mayLoseSegments() ? 0 : Math.min(text.length(), MAX_BEGINNING_BYTES);
+            for (int i = 0; i < limit && isCertain(i); i++) {
+                // Dots and slashes last only if a name follows them.
+                end = text.charAt(i) == '.' || text.charAt(i) == '/' ? end : i + 1;
+            }
+            known = text.substring(0, end);
+            beginning = known;
+        }
+        return known;
+    }
+
+    private boolean isCertain(int index) {
+        char c = text.charAt(index);
+        if (c != '/') {
+            return c != '%' && c != ';' && c != '\\' && (c != ':' || !mayHaveStream());
+        }
+        return (index == 0 || (text.charAt(index - 1) != '/' && text.charAt(index - 1) != '.'))
+                && !fullyDecoded().regionMatches(true, index, FRONT_CONTROLLER, 0, FRONT_CONTROLLER.length() - 1);
+    }
+
+    /**
+     * The number of bytes for which the readings must be followed in order to compare them with some prefixes or exact paths. It is 0 if
+     * the {@link #beginning} decides all these comparisons.
+     */
+    public int reach(List<String> configured) {
+        int reach = 0;
+        for (int i = 0; i < configured.size(); i++) {
+            String path = configured.get(i);
+            if (path.regionMatches(true, 0, beginning(), 0, beginning().length())) {
+                reach = Math.max(reach, path.length());
+            }
+        }
+        return reach;
+    }
+
+    /**
      * Whether some program may read this path in a way that passes a test. Also true if there are too many readings to test, so ask for the
      * case that must be refused.
+     *
+     * @param reach the {@link #reach} of the paths with which the test compares a reading. Parts of a reading that cannot affect such a
+     *     comparison may be missing. With the length of this path, the readings are whole
      */
-    public boolean anyReading(Predicate<String> test) {
-        List<String> all = readings();
+    public boolean anyReading(int reach, Predicate<String> test) {
+        if (reach == 0) {
+            return test.test(decoded());
+        }
+        List<String> all = readings(reach);
         for (int i = 0; i < all.size(); i++) {
             if (test.test(all.get(i))) {
                 return true;
@@ -225,20 +306,26 @@ public final class RequestPath {
     }
 
     /**
-     * The readings without dots at the end of their segments, which Windows ignores, and without the front controller of PHP. An alias is
-     * only a reason to apply protection. It selects no route and makes no path ambiguous, because such paths are common.
+     * The readings without stream names and dots at the end of their segments, which Windows ignores, and without the front controller of
+     * PHP. An alias is only a reason to apply protection. It selects no route and makes no path ambiguous, because such paths are common.
+     *
+     * @param reach as for {@link #anyReading}
      */
-    public List<Alias> aliases() {
+    public List<Alias> aliases(int reach) {
+        List<String> all = reach == 0 ? List.of() : readings(reach);
+        if (all.isEmpty()) {
+            return List.of();
+        }
         List<Alias> known = aliases;
         if (known == null) {
             List<Alias> found = new ArrayList<>(0);
-            for (String reading : readings()) {
+            for (String reading : all) {
                 if (!mayHaveAliases(reading.getBytes(ISO_8859_1), 0, reading.length())) {
                     continue;
                 }
-                String unpadded = edit(reading, RequestPath::removePadding);
-                addAlias(reading, unpadded, found);
-                addAlias(reading, edit(unpadded, RequestPath::removeFrontController), found);
+                String onWindows = edit(edit(reading, RequestPath::removeStreams), RequestPath::removePadding);
+                addAlias(reading, onWindows, found);
+                addAlias(reading, edit(onWindows, RequestPath::removeFrontController), found);
             }
             known = List.copyOf(found);
             aliases = known;
@@ -253,10 +340,49 @@ public final class RequestPath {
         }
     }
 
-    /** Whether some program finds a dot segment in this path, or takes its first segment for a host. */
+    /** Whether some program may find a dot segment in this path, or take its first segment for a host. */
     public boolean mayLoseSegments() {
-        return anyReading(path -> path.startsWith("//")
-                || !edit(path, RequestPath::removeDotSegments).equals(path));
+        Boolean known = mayLoseSegments;
+        if (known == null) {
+            known = mayLoseSegments(fullyDecoded().getBytes(ISO_8859_1));
+            mayLoseSegments = known;
+        }
+        return known;
+    }
+
+    private static boolean mayLoseSegments(byte[] fullyDecoded) {
+        boolean hasName = false;
+        boolean firstIsEmpty = false;
+        int dots = 0;
+        for (int i = 1, segment = 0; i <= fullyDecoded.length; i++) {
+            int c = i < fullyDecoded.length ? fullyDecoded[i] : 0;
+            if (!endsName(c)) {
+                dots += c == '.' ? 1 : 0;
+                hasName = hasName || !isPadding(c) || dots > 2;
+                continue;
+            }
+            boolean isSlash = c == '/' || c == '\\';
+            firstIsEmpty |= segment == 0 && !hasName;
+            if ((!hasName && dots > 0) || (firstIsEmpty && isSlash)) {
+                return true;
+            }
+            if (isSlash) {
+                segment++;
+                hasName = false;
+                dots = 0;
+            }
+        }
+        return false;
+    }
+
+    /** Whether some program may find the type of an NTFS stream in this path. {@code a.txt::$DATA} is another name for {@code a.txt}. */
+    public boolean mayHaveStream() {
+        Boolean known = mayHaveStream;
+        if (known == null) {
+            known = fullyDecoded().contains(":$");
+            mayHaveStream = known;
+        }
+        return known;
     }
 
     private boolean isPlain() {
@@ -264,22 +390,36 @@ public final class RequestPath {
     }
 
     /** Empty if there are too many, or if finding them takes too much work. */
-    private List<String> readings() {
+    private List<String> readings(int wanted) {
         List<String> known = readings;
-        if (known == null) {
-            known = findReadings();
-            readings = known;
+        if (known != null && wanted <= knownReach) {
+            return known;
         }
-        return known;
+        // With powers of two, rules of many different lengths cause only a few searches.
+        int reach = Math.min(Integer.highestOneBit(wanted | 8) * 2, text.length());
+        if (reach >= failedReach) {
+            return List.of();
+        }
+        boolean plain = text.equals(fullyDecoded()) && isPlain();
+        List<String> found = plain ? List.of(text) : findReadings(reach);
+        if (found.isEmpty()) {
+            failedReach = reach;
+        } else {
+            readings = found;
+            aliases = null;
+            knownReach = plain || reach == text.length() ? Integer.MAX_VALUE : reach;
+        }
+        return found;
     }
 
-    private List<String> findReadings() {
-        if (isPlain()) {
-            return List.of(text);
+    private List<String> findReadings(int reach) {
+        String first = shorten(text, reach);
+        if (first.length() > MAX_READING_BYTES) {
+            return List.of();
         }
         // Configured paths are not encoded, so every reading has the unambiguous escapes decoded.
         List<String> found = new ArrayList<>();
-        found.add(edit(text, path -> decode(path, b -> !isUnreserved(b) && b != '%' && !isSeparator(b))));
+        found.add(decode(first, b -> !isUnreserved(b) && b != '%' && !isSeparator(b)));
         int work = 0;
         for (int i = 0; i < found.size(); i++) {
             String reading = found.get(i);
@@ -291,12 +431,57 @@ public final class RequestPath {
             }
             for (Step step : steps) {
                 String next = edit(reading, step.edit);
+                next = found.contains(next) ? next : shorten(next, reach);
                 if (!found.contains(next)) {
                     found.add(next);
                 }
             }
         }
         return List.copyOf(found);
+    }
+
+    /**
+     * Leaves out the parts of a reading that no steps can bring into its first {@code reach} bytes. These are the rest of a very long word,
+     * and everything after enough characters that no step removes. Nothing is left out if whole segments may be lost.
+     */
+    private String shorten(String reading, int reach) {
+        // An alias may lack the front controller, and a comparison also looks at what follows the configured path.
+        int enough = reach + FRONT_CONTROLLER.length();
+        if (reading.length() <= enough || mayLoseSegments()) {
+            return reading;
+        }
+        boolean mayHaveStream = mayHaveStream();
+        byte[] path = reading.getBytes(ISO_8859_1);
+        byte[] plain = new byte[path.length];
+        int plainLength = 0;
+        int length = 0;
+        int word = 0;
+        int lasting = 0;
+        boolean removable = false;
+        for (int i = 0; i < path.length && lasting < enough; i++) {
+            if (length > MAX_READING_BYTES) {
+                return reading;
+            }
+            if (word >= enough && isOrdinary(path[i])) {
+                continue;
+            }
+            int before = plainLength;
+            plainLength = appendDecoded(plain, plainLength, path[i]);
+            byte last = plain[plainLength - 1];
+            boolean ordinary = isOrdinary(last) && plain[Math.max(0, plainLength - 2)] != '%';
+            // A parameter or a stream name extends at most to the next slash that is not encoded.
+            removable = last == ';' || (mayHaveStream && last == ':') || (removable && path[i] != '/');
+            lasting += ordinary && !removable ? 1 : 0;
+            word = ordinary && plainLength > before ? word + 1 : 0;
+            path[length++] = path[i];
+        }
+        return new String(path, 0, length, ISO_8859_1);
+    }
+
+    /** Whether a byte means nothing to any step or alias, unless it follows a percent sign. */
+    private static boolean isOrdinary(byte b) {
+        // The mask covers all bytes of an overlong sequence except its last one.
+        return b < 0 ? (b & 0x0e) != 0 : !isPadding(b) && !isSeparator(b) && b != '%' && b != ':' && b != '$';
     }
 
     /** The work of one pass over a path: four units for each slash or percent sign, and one for any other byte. */
@@ -336,9 +521,14 @@ public final class RequestPath {
         return new String(text.getBytes(UTF_8), ISO_8859_1);
     }
 
-    /** Whether a character ends a segment or the path for some programs. */
-    public static boolean isSeparator(int c) {
-        return c == '/' || c == '\\' || c == ';' || c == '?' || c == '#';
+    /** Whether a byte ends a segment or the path for some programs. */
+    private static boolean isSeparator(int c) {
+        return SEPARATORS[c & 0xff];
+    }
+
+    /** Whether a name ends before a byte for some programs. */
+    public static boolean endsName(int c) {
+        return c == 0 || isSeparator(c);
     }
 
     /** Whether Windows ignores a character at the end of a name. */
@@ -377,11 +567,21 @@ public final class RequestPath {
 
     /** Decodes once. A percent sign without two hexadecimal digits stays as it is. */
     public static String decode(String text) {
-        return text.indexOf('%') < 0 ? text : edit(text, path -> decode(path, b -> true));
+        return decode(text, b -> true);
+    }
+
+    private static String decode(String text, IntPredicate wanted) {
+        return text.indexOf('%') < 0 ? text : edit(text, path -> decode(path, wanted));
     }
 
     private static String resolve(String path) {
-        return edit(edit(path, RequestPath::mergeSlashes), RequestPath::removeDotSegments);
+        byte[] bytes = path.getBytes(ISO_8859_1);
+        for (int i = 1; i < bytes.length; i++) {
+            if (bytes[i - 1] == '/' && (bytes[i] == '/' || bytes[i] == '.')) {
+                return new String(bytes, 0, removeDotSegments(bytes, true), ISO_8859_1);
+            }
+        }
+        return path;
     }
 
     // ---- Steps
@@ -406,6 +606,34 @@ public final class RequestPath {
         return length;
     }
 
+    private static int decodeFully(byte[] path) {
+        int length = 0;
+        for (byte b : path) {
+            // Most bytes complete nothing, and this loop runs over the whole of a long path.
+            if (b < 0 || (length > 1 && path[length - 2] == '%')) {
+                length = appendDecoded(path, length, b);
+            } else {
+                path[length++] = b;
+            }
+        }
+        return length;
+    }
+
+    /** Appends a byte, decodes every escape and overlong sequence that it completes, and returns the new length. */
+    private static int appendDecoded(byte[] path, int length, byte b) {
+        int last = length;
+        path[last] = b;
+        while (true) {
+            int value = last >= 2 && path[last - 2] == '%' ? escaped(path[last - 1], path[last]) : -1;
+            int start = value >= 0 ? last - 2 : overlongStart(path, last);
+            if (start < 0) {
+                return last + 1;
+            }
+            path[start] = value >= 0 ? (byte) value : overlongValue(path, last);
+            last = start;
+        }
+    }
+
     private static int mergeSlashes(byte[] path) {
         int length = 0;
         for (byte b : path) {
@@ -416,12 +644,15 @@ public final class RequestPath {
         return length;
     }
 
-    /** As in RFC 3986, 5.2.4: an empty segment counts, and the parent of the root is the root. */
-    private static int removeDotSegments(byte[] path) {
+    /** As in RFC 3986, 5.2.4: the parent of the root is the root, and an empty segment counts unless slashes are merged. */
+    private static int removeDotSegments(byte[] path, boolean mergesSlashes) {
         int length = 0;
         boolean endsWithDots = false;
         for (int slash = 0, end; slash < path.length; slash = end) {
             end = indexOf(path, '/', slash + 1);
+            if (mergesSlashes && end == slash + 1 && end < path.length) {
+                continue;
+            }
             endsWithDots = isDotSegment(path, slash + 1, end);
             if (!endsWithDots) {
                 length = keep(path, slash, end, length);
@@ -506,31 +737,59 @@ public final class RequestPath {
         return length;
     }
 
-    /** The last two bytes of an overlong sequence hold the seven bits of an ASCII character. */
     private static int shortenUtf8(byte[] path) {
         int length = 0;
-        for (int i = 0; i < path.length; i++) {
-            int last = path[i] < 0 ? overlongEnd(path, i) : -1;
-            if (last < 0) {
-                path[length++] = path[i];
-            } else {
-                path[length++] = (byte) ((path[last - 1] & 1) << 6 | (path[last] & 0x3f));
-                i = last;
+        for (byte b : path) {
+            path[length] = b;
+            int start = overlongStart(path, length);
+            if (start >= 0) {
+                path[start] = overlongValue(path, length);
+                length = start;
             }
+            length++;
         }
         return length;
     }
 
-    /** The index of the last byte of an overlong sequence for an ASCII character that begins at {@code start}; -1 if there is none. */
-    private static int overlongEnd(byte[] path, int start) {
-        int lead = path[start] & 0xff;
-        int last = start + (lead == 0xc0 || lead == 0xc1 ? 1 : lead == 0xe0 ? 2 : lead == 0xf0 ? 3 : 0);
-        boolean isOverlong = last > start
-                && last < path.length
-                && (path[last] & 0xc0) == 0x80
-                && (last == start + 1 || (path[last - 1] & 0xfe) == 0x80)
-                && (lead != 0xf0 || (path[start + 1] & 0xff) == 0x80);
-        return isOverlong ? last : -1;
+    /** The index of the first byte of an overlong sequence for an ASCII character that ends at {@code last}; -1 if there is none. */
+    private static int overlongStart(byte[] path, int last) {
+        if ((path[last] & 0xc0) != 0x80 || last < 2) {
+            return -1;
+        }
+        if ((path[last - 1] & 0xfe) != 0x80) {
+            return (path[last - 1] & 0xfe) == 0xc0 ? last - 1 : -1;
+        }
+        if (path[last - 2] == (byte) 0xe0) {
+            return last - 2;
+        }
+        return path[last - 2] == (byte) 0x80 && last > 2 && path[last - 3] == (byte) 0xf0 ? last - 3 : -1;
+    }
+
+    /** The last two bytes of an overlong sequence hold the seven bits of an ASCII character. */
+    private static byte overlongValue(byte[] path, int last) {
+        return (byte) ((path[last - 1] & 1) << 6 | (path[last] & 0x3f));
+    }
+
+    /** Cuts each segment with the type of a stream at its first colon, and leaves it out if nothing remains. */
+    private static int removeStreams(byte[] path) {
+        int length = 0;
+        for (int slash = 0, end; slash < path.length; slash = end) {
+            end = indexOf(path, '/', slash + 1);
+            int type = slash + 1;
+            while (type < end && !isStreamType(path, type)) {
+                type++;
+            }
+            int to = type < end ? indexOf(path, ':', slash) : end;
+            if (to == end || to > slash + 1) {
+                length = keep(path, slash, to, length);
+            }
+        }
+        return Math.max(1, length);
+    }
+
+    /** Whether the type of a stream begins at an index, which must be above 0. */
+    private static boolean isStreamType(byte[] path, int at) {
+        return path[at] == '$' && path[at - 1] == ':';
     }
 
     /** Removes dots and blanks from the end of each segment, and leaves out a segment that has nothing else. Dot segments stay. */
@@ -584,11 +843,9 @@ public final class RequestPath {
         return to > from && to - from <= 2 && path[from] == '.' && path[to - 1] == '.';
     }
 
-    /** The byte that two hexadecimal digits stand for, or -1 if they are something else. */
+    /** The byte that two hexadecimal digits stand for, or a negative number if they are something else. */
     private static int escaped(int high, int low) {
-        return HexFormat.isHexDigit(high) && HexFormat.isHexDigit(low)
-                ? HexFormat.fromHexDigit(high) << 4 | HexFormat.fromHexDigit(low)
-                : -1;
+        return HEX_DIGITS[high & 0xff] << 4 | HEX_DIGITS[low & 0xff];
     }
 
     private static boolean isUnreserved(int b) {

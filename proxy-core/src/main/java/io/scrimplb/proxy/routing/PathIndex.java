@@ -21,6 +21,12 @@ interface PathIndex {
     /** Number of prefixes. */
     int size();
 
+    /** An upper bound for the length in bytes of the prefixes that have a beginning, which is given in lower case. 0 if there are none. */
+    int reach(byte[] beginning);
+
+    /** The length in bytes of the longest prefix that the rewrite of any route puts in front of a path. */
+    int rewriteReach();
+
     /** The routes, each once. */
     Collection<Route> routes();
 

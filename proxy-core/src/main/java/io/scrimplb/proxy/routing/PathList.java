@@ -98,6 +98,29 @@ final class PathList implements PathIndex {
     }
 
     @Override
+    public int reach(byte[] beginning) {
+        if (beginsWith(prefix, beginning)) {
+            return prefix.length;
+        }
+        return shorter == null ? 0 : shorter.reach(beginning);
+    }
+
+    /** @param beginning in lower case */
+    static boolean beginsWith(byte[] prefix, byte[] beginning) {
+        int same = 0;
+        while (same < prefix.length && same < beginning.length && Ascii.lower(prefix[same]) == beginning[same]) {
+            same++;
+        }
+        return same == beginning.length;
+    }
+
+    @Override
+    public int rewriteReach() {
+        int own = route.filters() == null ? 0 : route.filters().rewriteReach();
+        return shorter == null ? own : Math.max(own, shorter.rewriteReach());
+    }
+
+    @Override
     public Map<String, Route> byPrefix() {
         Map<String, Route> all = new HashMap<>();
         for (PathList paths = this; paths != null; paths = paths.shorter) {

@@ -3,6 +3,7 @@ package io.scrimplb.proxy.routing;
 import io.scrimplb.proxy.http.Ascii;
 import io.scrimplb.proxy.http.RequestPath;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -27,6 +28,11 @@ final class PathTable implements PathIndex {
     /** Length of the longest prefix in bytes. Nothing after it is read. */
     private final int longest;
 
+    /** The keys of the table, in order. */
+    private final byte[][] sorted;
+
+    private final int rewriteReach;
+
     PathTable(Map<String, Route> byPrefix) {
         Map<String, Map<String, Route>> spellings = new HashMap<>();
         byPrefix.forEach((prefix, route) -> spellings
@@ -41,6 +47,10 @@ final class PathTable implements PathIndex {
         routes = List.copyOf(distinct);
         size = byPrefix.size();
         longest = lists.keySet().stream().mapToInt(String::length).max().orElse(0);
+        sorted = table.names();
+        Arrays.sort(sorted, Arrays::compare);
+        rewriteReach =
+                lists.values().stream().mapToInt(PathList::rewriteReach).max().orElse(0);
     }
 
     /** The bytes of a prefix in UTF-8, with ASCII letters in lower case. */
@@ -82,6 +92,18 @@ final class PathTable implements PathIndex {
     @Override
     public int size() {
         return size;
+    }
+
+    @Override
+    public int reach(byte[] beginning) {
+        int found = Arrays.binarySearch(sorted, beginning, Arrays::compare);
+        int next = found < 0 ? -found - 1 : found;
+        return next < sorted.length && PathList.beginsWith(sorted[next], beginning) ? longest : 0;
+    }
+
+    @Override
+    public int rewriteReach() {
+        return rewriteReach;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.routing;
 
+import io.scrimplb.proxy.http.Ascii;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.telemetry.RequestCounters;
@@ -187,9 +188,31 @@ public final class RouteTable {
                 && !RequestPath.mayHaveAliases(head.bytes, head.pathStart, head.pathEnd)) {
             return match(head, head.bytes, head.pathStart, head.pathEnd, Route::decidesAccess) != match(head);
         }
-        return !head.path().aliases().isEmpty()
+        int reach = reach(head, "", head.path());
+        return !head.path().aliases(reach).isEmpty()
                 || head.path()
-                        .anyReading(reading -> match(head, reading, Route::decidesAccess) != match(head, reading));
+                        .anyReading(
+                                reach, reading -> match(head, reading, Route::decidesAccess) != match(head, reading));
+    }
+
+    /**
+     * The {@link RequestPath#reach} of the routes for the host of a request, and of the prefixes that their rewrites produce.
+     *
+     * @param directory stands in front of the path when the routes are looked up; empty for none
+     */
+    public int reach(RequestHead head, String directory, RequestPath path) {
+        byte[] beginning = (directory + path.beginning()).getBytes(StandardCharsets.ISO_8859_1);
+        for (int i = 0; i < beginning.length; i++) {
+            beginning[i] = Ascii.lower(beginning[i]);
+        }
+        int reach = 0;
+        for (PathIndex paths : fitting(head.bytes, head.hostStart, head.hostEnd - head.hostStart)) {
+            reach = Math.max(reach, paths.reach(beginning));
+            if (paths.rewriteReach() >= path.beginning().length()) {
+                reach = Math.max(reach, paths.rewriteReach());
+            }
+        }
+        return reach;
     }
 
     /**

@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.proxy.MemberReport;
 import io.scrimplb.proxy.filter.FilterChain;
+import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.partners.CarelessEndpoint;
 import io.scrimplb.proxy.partners.H2Client;
 import io.scrimplb.proxy.partners.HttpEndpoint;
@@ -162,6 +163,14 @@ class ProtectedPathsTest {
         /.../admin              | 403
         /shop/index.php/orders  | 403
         /shop./orders           | 403
+        /admin::$INDEX_ALLOCATION/x      | 403
+        /admin:$i30:$INDEX_ALLOCATION/x  | 403
+        /Admin.%3A%3A%24DATA             | 403
+        /shop::$INDEX_ALLOCATION/orders  | 403
+        /::$INDEX_ALLOCATION/admin       | 403
+        /admin:list             | /admin:list
+        /wiki/Talk:$5           | /wiki/Talk:$5
+        /admin.json             | /admin.json
         /admin%20               | 400
         /ADMIN;x                | 400
         /Administrator          | /Administrator
@@ -191,6 +200,22 @@ class ProtectedPathsTest {
         assertThat(proxy.client().get("few.test", sent).status()).isEqualTo(status);
         assertThat(proxy.client().get("many.test", sent).status()).isEqualTo(status);
         assertThat(proxy.client().get("mounted.test", "/m" + sent).status()).isEqualTo(status);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        when exact=/secret.txt | /secret.txt::$DATA       | 403
+        when suffixes=.txt     | /secret.txt::$DATA       | 403
+        when suffixes=.txt     | /secret.txt%253A:%24data | 403
+        when suffixes=.txt     | /secret.txt:copy         | /secret.txt:copy
+        unless suffixes=.css   | /a.php::$DATA/a.css      | 403
+        unless suffixes=.css   | /12:30/a.css             | /12:30/a.css
+        unless paths=/api      | /api::$INDEX_ALLOCATION  | 403
+        """)
+    void aFileIsAlsoProtectedUnderTheNameOfItsNtfsStream(String rule, String sent, String got) throws IOException {
+        start(protection(rule));
+
+        assertThat(outcome(sent)).isEqualTo(got);
     }
 
     @Test
@@ -233,13 +258,92 @@ class ProtectedPathsTest {
         assertThat(outcome(sent)).isEqualTo(got);
     }
 
+    /** Paths of about 1,650 and 30,000 bytes. The @ in each pattern is replaced by repetitions of the part beside it. */
+    static Stream<String> longPaths() {
+        String inner = escaped("https://cdn.b.test/photos/summer 2026/a;v=2.jpg?w=1&sig=a+b/c==#top");
+        String url = escaped("https://b.test/get/my file;jsessionid=1F?from=" + inner + "&next=" + escaped(inner));
+        String token = "eyJhbGciOiJIUzI1NiJ9-_0aF";
+        String[][] patternsAndParts = {
+            {"/insecure/rs:fill:300:400/plain/@", url},
+            {"/Zm9vYmFy/wm:0.5/plain/@/a.webp", url},
+            {"/unsafe/300x200/filters:watermark(" + url + ",0,0):quality(80)/@", url},
+            {"/demo/image/fetch/w_300,l_text:Arial_20:Hello%2520you/@", url},
+            {"/demo/image/upload/$w_200/l_text:Arial:$(name)/@", url},
+            {"/cdn-cgi/image/width=80;quality=75/@", url},
+            {"/img/w=300;h=200;url=@", url},
+            {"/@", url},
+            {"/iiif/3/ark:%2F12025%2F@/full/max/0/default.jpg", "page%2F1%3B2"},
+            {"/camo/0a1b2c/@%3D%3D", "68747470733a2f2f"},
+            {"/signed/exp=1790000000~acl=%2F*~hmac=@/video;1.m3u8", token},
+            {"/bucket/reports%2F2026%2F@.pdf", "a%2Bb%3D%20%25"},
+            {"/shop/cart.xhtml;jsessionid=@", token},
+            {"/shop;jsessionid=1F.node1/faces/@", "view;a=b%2Fc/"},
+            {"/wps/portal/!ut/p/z1/@/dz/d5/", token + "%2F!!/"},
+            {"/odata/Files('@')/$value", "%2Fsites%2FTeam%20A%3B%23"},
+            {"/odata/Orders(Id=1,Key='a%2Fb')/@$count", "Items(Name='50%25%3F')/"},
+            {"/remote.php/dav/files/anna/@", "100%25%20done%3B%20%231%3F/"},
+            {"/dav/@", "%E6%96%87%E4%BB%B6%20%F0%9F%93%81%E0%B8%81/"},
+            {"/api/v4/projects/group%2Fproject/repository/files/@a%2Ec/raw", "src%2FC%23%2F.config%2F"},
+            {"/repository/maven/@1.0%2B2/a-1.0%2B2.jar;build.number=7", "org/example/"},
+            {"/npm/%40scope%2F@/-/a-1.0.0.tgz", "name"},
+            {"/web/20260101000000id_/https:/b.test/a;jsessionid=1/@", url + "/"},
+            {"/v2/render/data:image%2Fpng;base64,@%3D", "iVBORw0KGgo%2B%2F"},
+            {"/index.php/apps/files/@", "100%25%20done%3B%20%231/"},
+            {"/maps/dir/@data=!4m2", "52.5,13.4;Caf%C3%A9+%231/"},
+        };
+        return Stream.of(patternsAndParts)
+                .flatMap(row -> Stream.of(1650, 30_000)
+                        .map(bytes -> row[0].replace("@", row[1].repeat(bytes / row[1].length()))));
+    }
+
+    private static String escaped(String url) {
+        return RequestPath.encode(url, "");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "when paths=/admin",
+                "when paths=/api/v4/internal/administration,/shop/admin,/img/private,/dav/private",
+                "when exact=/login",
+                "when suffixes=.sql,.bak"
+            })
+    void longHonestPathsPassARuleThatNoneOfTheirReadingsFits(String rule) throws IOException {
+        SpecBuilder spec = SpecBuilder.webTo(endpoint.address())
+                .filters(protection(rule))
+                .upstream(application("open", endpoint, protection(rule)))
+                .upstream(application("admin", endpoint, NOBODY))
+                .route("divided.test", "/", "open")
+                .route("divided.test", "/admin", "admin")
+                .upstream(application("mounted", endpoint, rewrite("/m /")))
+                .route("many.test", "/m", "mounted");
+        IntStream.range(0, 20).forEach(i -> spec.route("many.test", "/m/admin" + i, "admin"));
+        proxy.start(spec);
+        RawClient client = proxy.client();
+
+        List<String> refused = new ArrayList<>();
+        for (String path : longPaths().toList()) {
+            for (String host : List.of("a.test", "divided.test", "many.test")) {
+                int status = client.get(host, host.equals("many.test") ? "/m" + path : path)
+                        .status();
+                if (status != 200) {
+                    refused.add(status + " for " + path.length() + " bytes at " + host + path.substring(0, 40));
+                    client = proxy.client();
+                }
+            }
+        }
+
+        assertThat(refused).isEmpty();
+    }
+
     @Test
-    void aLongUrlInsideAPathIsNotAmbiguous() throws IOException {
-        String target = "/api/resize/https%3A%2F%2Fb.test%2Fa%2520b%2F" + "a".repeat(1500)
-                + ".jpg%3Fw%3D1%26from%3Dhttps%253A%252F%252Fc.test%252Fd";
-        start(unless("paths=/api"));
+    void aLongUrlInsideAPathDoesNotEndAnException() throws IOException {
+        String target = "/api/resize/" + "https%3A%2F%2Fb.test%2Fa%2520b%2F".repeat(500) + "a.jpg";
+        start(unless("paths=/api suffixes=.jpg"));
 
         assertThat(outcome(target)).isEqualTo(target);
+        assertThat(outcome(target + "%3Fa.jpg%252Fb")).isEqualTo("403");
+        assertThat(outcome(target + "%2F..%2F..%2Fa.jpg")).isIn("400", "403");
     }
 
     @ParameterizedTest
@@ -291,7 +395,7 @@ class ProtectedPathsTest {
     @ParameterizedTest
     @CsvSource({"25, 100", "2f%, 10000"})
     void aPathThatTakesTooMuchWorkIsRefusedOnlyBehindAPathRule(String part, int times) throws IOException {
-        String target = "/x/%" + part.repeat(times) + "41";
+        String target = "/x/y%2F..%2F%" + part.repeat(times) + "41";
         proxy.start(SpecBuilder.webTo(endpoint.address())
                 .upstream(application("ruled", endpoint, when("paths=/admin", NOBODY)))
                 .route("a.test", "/", "ruled"));

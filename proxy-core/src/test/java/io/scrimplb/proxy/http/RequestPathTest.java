@@ -20,6 +20,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class RequestPathTest {
     private static final long SEED = 20261218;
 
+    /** A reach that exceeds the length of every path here, so that the readings are not shortened. */
+    private static final int WHOLE = 32 * 1024;
+
     /** Parts of the tested paths, unusual spellings first. */
     private static final List<String> PIECES = List.of(
             "..",
@@ -123,12 +126,12 @@ final class RequestPathTest {
     void theWorkForACraftedPathIsBounded(String filler) {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         for (String end : List.of("/%25252525252541", "/a;b/%2f%5c.", "/x;a/%252e%252e/%5c%2f%20./%c0%af%3f")) {
-            RequestPath.of(end).anyReading(reading -> false);
+            RequestPath.of(end).anyReading(WHOLE, reading -> false);
             for (int length = 125; length <= 16_000; length *= 2) {
                 RequestPath path = RequestPath.of("/" + filler.repeat(length / filler.length()) + end);
 
                 long before = threads.getCurrentThreadAllocatedBytes();
-                path.anyReading(reading -> false);
+                path.anyReading(WHOLE, reading -> false);
 
                 assertThat(threads.getCurrentThreadAllocatedBytes() - before)
                         .as("%d bytes and %s", length, end)
@@ -141,11 +144,11 @@ final class RequestPathTest {
     @Test
     void theRootOfAWindowsShareEndsWithASlash() {
         for (String path : List.of("/%2fx/a.css", "/\\x/%2fa.css")) {
-            assertThat(RequestPath.of(path).anyReading("/x/a.css/"::equals))
+            assertThat(RequestPath.of(path).anyReading(WHOLE, "/x/a.css/"::equals))
                     .as(path)
                     .isTrue();
         }
-        assertThat(RequestPath.of("/%2fx/y/a.css").anyReading(reading -> !reading.endsWith(".css")))
+        assertThat(RequestPath.of("/%2fx/y/a.css").anyReading(WHOLE, reading -> !reading.endsWith(".css")))
                 .isFalse();
     }
 
@@ -163,16 +166,18 @@ final class RequestPathTest {
             }
             RequestPath sent = RequestPath.of(made.toString());
             RequestPath path = random.nextBoolean() ? sent : sent.normalised();
-            if (path.anyReading(reading -> false)) {
+            if (path.anyReading(WHOLE, reading -> false)) {
                 // It has too many readings, and so it is refused.
                 continue;
             }
             checked++;
-            assertThat(path.anyReading(path.decoded()::equals)).as(path.text()).isTrue();
+            assertThat(path.anyReading(WHOLE, path.decoded()::equals))
+                    .as(path.text())
+                    .isTrue();
             for (Map.Entry<String, UnaryOperator<String>> program : PROGRAMS.entrySet()) {
                 String seen = withoutEmptySegments(program.getValue().apply(path.text()));
                 assertThat(path.anyReading(
-                                reading -> withoutEmptySegments(reading).equals(seen)))
+                                WHOLE, reading -> withoutEmptySegments(reading).equals(seen)))
                         .as("seed %d: %s is %s for a program that %s", SEED, path.text(), seen, program.getKey())
                         .isTrue();
             }

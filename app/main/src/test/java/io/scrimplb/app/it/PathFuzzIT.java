@@ -117,10 +117,34 @@ class PathFuzzIT {
     private static final List<String> SEPARATORS =
             List.of("//", "///", "\\", "/\\", "%2f", "%2F", "%5c", "%252f", "%c0%af", ";/", "/;/", "/./", "/%2f", "");
     private static final List<String> NOISE = List.of(
-            ";", ";a=b", ";.css", "%3b", "%3f", "%3f.css", "%23", "%23.css", "%20", "%09", "%0a", ".", ".", "%20.",
-            "%25", "%2500", ":80", "@x", "%ff", "%c3%a9");
+            ";",
+            ";a=b",
+            ";.css",
+            "%3b",
+            "%3f",
+            "%3f.css",
+            "%23",
+            "%23.css",
+            "%20",
+            "%09",
+            "%0a",
+            ".",
+            ".",
+            "%20.",
+            "%25",
+            "%2500",
+            ":80",
+            "@x",
+            "%ff",
+            "%c3%a9",
+            "::$DATA",
+            ":$i30:$INDEX_ALLOCATION",
+            "%3a%3a%24DATA",
+            ";" + "long".repeat(20),
+            "%2flong".repeat(15));
     private static final List<String> QUERIES = List.of("?page=users", "?/../admin", "?a.css", "?X-Amz-Signature=0");
 
+    private static final Pattern STREAM = Pattern.compile("(?<=[^/:]):[^/:]*:\\$[^/]*");
     private static final Pattern PADDING = Pattern.compile("(?<=[^/. ])[. ]+(?=/|$)");
     private static final Set<Integer> STATUSES = Set.of(200, 301, 308, 400, 401, 403, 404);
     private static final String HTTP_1 = "HTTP/1.1";
@@ -335,9 +359,11 @@ class PathFuzzIT {
         return within(asOnWindows(path), "/admin") || within(asOnWindows(path), "/index.php/admin");
     }
 
-    /** Windows ignores case, and dots and spaces at the end of a name. */
+    /** Windows ignores case, and a stream, dots and spaces at the end of a name. */
     private static String asOnWindows(String path) {
-        return PADDING.matcher(path).replaceAll("").toLowerCase(Locale.ROOT);
+        return PADDING.matcher(STREAM.matcher(path).replaceAll(""))
+                .replaceAll("")
+                .toLowerCase(Locale.ROOT);
     }
 
     private static boolean within(String path, String directory) {
