@@ -3,7 +3,8 @@ package io.scrimplb.proxy.health;
 /**
  * Notices that an idle connection may hold an endpoint's only worker. Some servers, such as Python's {@code HTTPServer}, accept the next
  * connection only when the last one has ended. If a new connection waits beside an idle one, the proxy keeps no connections for a while.
- * A wrong guess costs some connects.
+ * If the endpoint has several workers, the proxy instead closes an idle connection for each one that it opens. A wrong guess costs
+ * some connects.
  *
  * <p>Thread-safe, without locks. Times are {@link System#nanoTime()}.
  */
@@ -14,8 +15,8 @@ public final class BlockedWorkerDetector {
     /** How long a report counts: until each event loop has swept its pool. */
     private static final long REPORT_NANOS = 300_000_000L;
 
-    /** How long no connections are kept. */
-    private static final long CLOSING_NANOS = 600_000_000_000L;
+    /** How long a suspicion lasts. */
+    private static final long SUSPICION_NANOS = 600_000_000_000L;
 
     // Both are 0 for never.
     private volatile long waitingNanos;
@@ -51,7 +52,11 @@ public final class BlockedWorkerDetector {
 
     /** Whether to close a connection after its response. */
     public boolean wantsClose(long nowNanos) {
-        return !concurrent
-                && (recordIdle(nowNanos) || (suspectedNanos != 0 && nowNanos - suspectedNanos < CLOSING_NANOS));
+        return !concurrent && (recordIdle(nowNanos) || mayLackWorkers(nowNanos));
+    }
+
+    /** Whether a new connection has recently waited beside an idle one. */
+    public boolean mayLackWorkers(long nowNanos) {
+        return suspectedNanos != 0 && nowNanos - suspectedNanos < SUSPICION_NANOS;
     }
 }

@@ -23,11 +23,11 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
      */
     private static final int MAX_IDLE = 1024;
 
-    /**
-     * If a request can use none of this many idle connections, its new connection replaces the oldest. Otherwise each client that sends a
-     * body and leaves would add a connection, and many servers have only 150 to 200 workers to hold them.
-     */
+    /** Idle connections that a request may pass over without replacing one. Many servers have only 150 to 200 workers to hold them. */
     private static final int MAX_PASSED_OVER = 32;
+
+    /** Idle time after which a connection is no longer kept at the cost of an additional one. A busy client returns sooner. */
+    private static final long REPLACEABLE_NANOS = 1_000_000_000L;
 
     /** Idle connections for all endpoints together. Each needs a file descriptor here and at the endpoint. */
     private static final int MAX_IDLE_PER_LOOP = 4096;
@@ -98,13 +98,13 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
      */
     public @Nullable C take(EndpointState endpoint, Object sender, boolean hasBody, long nowNanos, long maxIdleNanos) {
         List<C> pool = pools.get(endpoint);
-        while (pool != null) {
+        while (pool != null && !pool.isEmpty()) {
             int index = findNewest(pool, hasBody ? sender : null, nowNanos, maxIdleNanos);
             if (index < 0) {
                 index = findNewest(pool, hasBody ? null : sender, nowNanos, maxIdleNanos);
             }
             if (index < 0) {
-                if (pool.size() >= MAX_PASSED_OVER) {
+                if (shouldMakeRoom(endpoint, pool, nowNanos)) {
                     closeOldest(pool);
                 }
                 return null;
@@ -119,6 +119,16 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
             found.close();
         }
         return null;
+    }
+
+    /**
+     * Whether a request that can use none of the idle connections should close the oldest before it opens its own. Otherwise each client
+     * that sends a body would add a connection, and on many servers each connection occupies a worker.
+     */
+    private boolean shouldMakeRoom(EndpointState endpoint, List<C> pool, long nowNanos) {
+        return pool.size() >= MAX_PASSED_OVER
+                || nowNanos - pool.get(0).idleSinceNanos() > REPLACEABLE_NANOS
+                || endpoint.blockedWorker().mayLackWorkers(nowNanos);
     }
 
     /** Returns the index of the newest connection with this owner, or -1 if there is none or it has been idle for too long. */

@@ -10,7 +10,9 @@ import io.scrimplb.proxy.partners.WireReader;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -97,5 +99,41 @@ class ConnectionOwnerTest {
 
         await().until(() -> endpoint.open() <= 32);
         assertThat(get(proxy.client())).isEqualTo(get(proxy.client()));
+    }
+
+    @Test
+    void theConnectionOfAQuietSenderIsReplacedByTheNextOne() throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        RawClient quiet = proxy.client();
+        String owned = upload(quiet, "");
+        assertThat(quiet.silentFor(Duration.ofMillis(1_200))).isTrue();
+
+        upload(proxy.client(), "");
+
+        assertThat(upload(quiet, "")).isNotEqualTo(owned);
+    }
+
+    @Test
+    void sendersAddNoConnectionsAfterOneHasWaitedForAWorker() throws IOException {
+        CompletableFuture<Boolean> workerFreed = new CompletableFuture<>();
+        AcceptingSocket scarce = proxy.with(AcceptingSocket.start("two workers at first", (socket, number) -> {
+            if (number > 2) {
+                workerFreed.join();
+            }
+            serve(socket, number);
+            workerFreed.complete(true);
+        }));
+        proxy.start(SpecBuilder.webTo(scarce.address()));
+
+        for (int i = 0; i < 20; i++) {
+            upload(proxy.client(), "");
+        }
+        RawClient sender = proxy.client();
+        String owned = upload(sender, "");
+        for (int i = 0; i < 3; i++) {
+            upload(proxy.client(), "");
+        }
+
+        assertThat(upload(sender, "")).isNotEqualTo(owned);
     }
 }
