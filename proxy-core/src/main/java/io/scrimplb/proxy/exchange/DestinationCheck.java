@@ -300,6 +300,10 @@ final class DestinationCheck {
             List<HttpHeader> headers = new ArrayList<>(request.requestEdits().applyTo(sent, name -> false));
             headers.removeIf(header -> header.is(LocalContent.FILE_HEADER));
             headers.add(new HttpHeader(LocalContent.FILE_HEADER, LocalContent.QUESTION));
+            if (head.upgrade) {
+                headers.add(new HttpHeader("Connection", "Upgrade"));
+                headers.add(new HttpHeader("Upgrade", head.value(head.upgradeLine)));
+            }
             String host = rewrittenHost == null ? head.text(head.authorityStart, head.authorityEnd) : rewrittenHost;
             headers.add(new HttpHeader("Host", host.isEmpty() ? "localhost" : host));
             return headers;

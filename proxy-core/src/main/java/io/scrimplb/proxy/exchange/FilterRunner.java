@@ -224,6 +224,14 @@ final class FilterRunner extends ParsedRequest {
         if (path != null) {
             editResponse(HeaderEdit.add(LocalContent.FILE_HEADER, path));
         }
+        Upstream upstream = found.upstream();
+        if (reply == null
+                && !upstream.endpoints().isEmpty()
+                && upstream.substitutes().isEmpty()) {
+            // No endpoint has anything to add, so the question must not wait for one that is busy, or wake one that
+            // sleeps.
+            reply = LocalReply.of(DestinationCheck.ANSWER_STATUS);
+        }
         return reply == null;
     }
 

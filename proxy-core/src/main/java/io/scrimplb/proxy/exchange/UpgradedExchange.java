@@ -32,7 +32,7 @@ public final class UpgradedExchange implements ByteRelay.Events {
      * @return null if the protocols may be switched, else the fault as a constant text
      */
     static @Nullable String fault(ResponseHead head, RequestFacts facts, boolean requestSent) {
-        if (!facts.askedFor(head)) {
+        if (facts.isQuestion || !facts.askedFor(head)) {
             return "an upgrade nobody asked for";
         }
         // The rest of the body would come before the first bytes of the new protocol (RFC 9110, 7.8).

@@ -127,7 +127,8 @@ public final class FilterChain {
                 .toList();
         List<ConditionalFilter.PrefixRewrite> rewrites = prefixRewrites(ordered);
         if (!ofChildren.isEmpty()) {
-            rewrites.addAll(ChildRewrites.read(ofChildren, ordered.stream().anyMatch(FilterChain::protectsPaths)));
+            rewrites.addAll(
+                    ChildRewrites.read(ordered, ofChildren, ordered.stream().anyMatch(FilterChain::protectsPaths)));
         }
         checkSize(ordered, rewrites.size());
         List<RequestFilter> filters = new ArrayList<>(specs.size());

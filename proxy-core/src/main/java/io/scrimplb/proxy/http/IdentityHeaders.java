@@ -25,7 +25,7 @@ public final class IdentityHeaders {
          */
         PARENT,
 
-        /** A proxy that the operator trusts for identity. It may send all of the headers. */
+        /** A proxy that the operator trusts for identity. It may send all of the headers but {@link LocalContent#FILE_HEADER}. */
         IDENTITY_PROXY
     }
 
@@ -85,7 +85,7 @@ public final class IdentityHeaders {
 
     /**
      * Some frameworks route by these, so that an open path would lead to a protected one (CVE-2018-14773). The first one is how the proxy
-     * talks to a file server.
+     * talks to a file server or to a child in a tree.
      */
     private static final List<String> PATH = List.of(
             LocalContent.FILE_HEADER,
@@ -145,7 +145,11 @@ public final class IdentityHeaders {
         boolean listed = false;
         for (Name name : names[end - start]) {
             if (HeaderField.isSpellingOf(b, start, end, name.text)) {
-                boolean entitled = sender == Sender.IDENTITY_PROXY || (sender == Sender.PARENT && name.wellKnown);
+                boolean entitled = switch (sender) {
+                    case CLIENT -> false;
+                    case PARENT -> name.wellKnown;
+                    case IDENTITY_PROXY -> !name.text.equalsIgnoreCase(LocalContent.FILE_HEADER);
+                };
                 if (entitled && HeaderField.is(b, start, name.text)) {
                     return false;
                 }

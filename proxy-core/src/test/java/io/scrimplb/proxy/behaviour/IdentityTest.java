@@ -67,6 +67,16 @@ class IdentityTest {
                 .doesNotContain("forged");
     }
 
+    /** It does not know that header, and so passes on what a client writes. At a child, the question would skip all filters. */
+    @Test
+    void aProxyThatIsTrustedForIdentityDoesNotSpeakToTheFileServerEither() throws IOException {
+        RawClient front = start(SpecBuilder.webTo(echo.address()), "127.0.0.1");
+
+        assertThat(front.get("a.test", "/", "Scrimp-File: ?").text())
+                .contains("a.test")
+                .doesNotContain("Scrimp-File");
+    }
+
     @Test
     void aProxyThatIsTrustedForIdentitySuppliesItInTheRightSpelling() throws IOException {
         RawClient front = start(SpecBuilder.webTo(echo.address()), "127.0.0.1");

@@ -1,12 +1,16 @@
 package io.scrimplb.proxy.behaviour;
 
 import static io.scrimplb.proxy.behaviour.ConditionTest.when;
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.proxy.MemberReport;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.filter.ChildRewrites;
+import io.scrimplb.proxy.health.Hold;
 import io.scrimplb.proxy.partners.HttpEndpoint;
+import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -17,6 +21,7 @@ import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
@@ -25,9 +30,12 @@ import io.scrimplb.proxy.transport.TrustedNetworks;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -37,13 +45,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A parent's protection covers the rewrites of its children, whatever they have announced. */
 class TreeProtectionTest {
-    private static final FilterSpec CLOSED_ADMIN = when("paths=/admin", new AllowSpec(List.of("192.0.2.0/24")));
+    private static final FilterSpec CLOSED_ADMIN = closed("/admin");
     private static final List<String> ASK = List.of(LocalContent.QUESTION);
+    private static final QueueSpec PATIENT = new QueueSpec(Integer.MAX_VALUE, 10, PATIENCE);
 
     @RegisterExtension
     final ProxyFixture parent = new ProxyFixture();
 
     private final List<String> received = new CopyOnWriteArrayList<>();
+    private final List<ProxyEngine> children = new ArrayList<>();
 
     @Test
     void theApplicationGetsNeitherTheQuestionNorAProtectedRequest() throws IOException {
@@ -111,6 +121,74 @@ class TreeProtectionTest {
         assertThat(parent.client().get("a.test", "/").text().split(" ")).hasSize(17);
     }
 
+    @Test
+    void aConditionFollowsARewriteOfTheParentAndThenOneOfTheChild() throws IOException {
+        start(
+                List.of(closed("/a/secret"), rewrite("/a", "/b")),
+                child("a", List.of(LocalContent.QUESTION, "some?/b?/c"), rewrite("/b", "/c")));
+
+        assertThat(status("/c/secret")).isEqualTo(403);
+        assertThat(status("/a/page")).isEqualTo(200);
+        assertThat(received).containsExactly("a /c/page");
+    }
+
+    /** The child does not redirect a WebSocket to the path with a slash, and a rewrite may apply to WebSockets only. */
+    @ParameterizedTest
+    @CsvSource({"/app, a /", "/both, a /socket"})
+    void theQuestionAboutAWebSocketGetsTheRewriteOfAWebSocket(String target, String arrived) throws IOException {
+        FilterSpec ofWebSockets = when("Upgrade=websocket", new RewriteSpec(List.of("/both"), false, "/socket", ""));
+        start(List.of(CLOSED_ADMIN), child("a", ASK, rewrite("/app", "/"), ofWebSockets));
+
+        parent.client().get("a.test", target, "Connection: Upgrade", "Upgrade: websocket");
+
+        assertThat(received).containsExactly(arrived);
+    }
+
+    @Test
+    void aChildCannotAnswerAQuestionByAnUpgrade() throws IOException {
+        HttpEndpoint child = parent.with(HttpEndpoint.start(exchange -> {
+            List<String> named = exchange.head().all(LocalContent.FILE_HEADER);
+            if (named.equals(ASK)) {
+                exchange.raw("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n");
+            } else {
+                exchange.send(200, String.join(" ", named));
+            }
+        }));
+        start(List.of(CLOSED_ADMIN), endpointAsChild(child.address(), ASK));
+
+        assertThat(parent.client()
+                        .get("a.test", "/", "Connection: Upgrade", "Upgrade: websocket")
+                        .text())
+                .isEqualTo(LocalContent.NO_SUBSTITUTE);
+    }
+
+    /** A request that waits wakes the application, and takes a place in its queue. */
+    @Test
+    void aRequestThatTheChildRefusesDoesNotWaitForASleepingApplication() throws IOException {
+        start(List.of(CLOSED_ADMIN), child("a", ASK, rewrite("/x", "/y"), closed("/x")));
+        children.get(0)
+                .members()
+                .put("backend", new MemberReport(false, Set.of(), Set.of(), null, Map.of("app", Hold.SLEEPING)));
+
+        assertThat(status("/x")).isEqualTo(403);
+    }
+
+    @Test
+    void aRequestWithABodyArrivesOnce() throws IOException {
+        start(List.of(CLOSED_ADMIN), child("a", ASK, rewrite("/x", "/y")));
+
+        RawClient client = parent.client()
+                .head("POST /x HTTP/1.1", "Host: a.test", "Content-Length: 2")
+                .send("hi");
+
+        assertThat(client.response().status()).isEqualTo(200);
+        assertThat(received).containsExactly("a /y");
+    }
+
+    private static FilterSpec closed(String path) {
+        return when("paths=" + path, new AllowSpec(List.of("192.0.2.0/24")));
+    }
+
     private static FilterSpec rewrite(String from, String to) {
         return when("paths=" + from, new RewriteSpec(List.of(from), false, to, ""));
     }
@@ -126,6 +204,7 @@ class TreeProtectionTest {
     private static SpecBuilder spec(List<FilterSpec> filters, EndpointSpec... children) {
         return SpecBuilder.web()
                 .upstream(new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, List.of(children))
+                        .with(PATIENT)
                         .with(filters.toArray(FilterSpec[]::new)))
                 .route("*", "/", "app");
     }
@@ -142,6 +221,7 @@ class TreeProtectionTest {
     /** Starts a child with one application behind it. */
     private EndpointSpec child(String name, List<String> announced, FilterSpec... filters) {
         ProxyEngine child = parent.with(ProxyEngine.create(ProxyOptions.defaults()));
+        children.add(child);
         child.admitParents(TrustedNetworks.parse(List.of("127.0.0.1")));
         InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         assertThat(child.apply(new ProxySpec(
@@ -151,7 +231,9 @@ class TreeProtectionTest {
                         List.of(new UpstreamSpec(
                                         "app",
                                         BalancePolicy.ROUND_ROBIN,
-                                        List.of(new EndpointSpec(recorder(name).address())))
+                                        List.of(new EndpointSpec(
+                                                "backend", recorder(name).address(), 100, false)))
+                                .with(PATIENT)
                                 .with(filters)),
                         LimitSpec.defaults(),
                         TimeoutSpec.defaults(),

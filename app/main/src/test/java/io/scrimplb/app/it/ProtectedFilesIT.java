@@ -1,9 +1,12 @@
 package io.scrimplb.app.it;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -12,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -82,6 +86,51 @@ class ProtectedFilesIT {
         softly.assertAll();
     }
 
+    @Test
+    @Tag(Part.SCENARIOS)
+    void aRequestThatWaitsAfterARestartOfBothSidesReachesTheFallbackOnlyWithThePassword() throws Exception {
+        Path files = Files.createDirectories(directory.resolve("site"));
+        Files.writeString(files.resolve("index.html"), "private");
+        Files.writeString(Files.createDirectories(files.resolve("assets")).resolve("a.css"), "style");
+        JsonNode applications = json("""
+                [{'name': 'site', 'domains': 'site.test', 'listen-port': %d, 'files': {'dir': '%s', 'fallback': '/index.html'},
+                  'filters': [{'unless': {'paths': '/assets'}, %s}]}]""".formatted(port, files, AUTH));
+        Site site = new Site(rig, directory);
+        Site.Balancer first = site.balancer(config -> config.withObjectProperty("load-balancer-config")
+                .put("state-dir", directory.resolve("state").toString())
+                .put("queue-timeout", "1m"));
+        String backendFile = site.backendFile(
+                        config -> config.putObject("backend-config").set("applications", applications))
+                .toString();
+        Scrimp backend = rig.scrimp("backend", "-c", backendFile).start();
+        Waiting.until(
+                "it is served",
+                () -> ask("GET /page", "site.test", PASSWORD).body().equals("private"));
+
+        first.process().term();
+        first.process().awaitExit();
+        backend.term();
+        backend.awaitExit();
+        Site.Balancer second = site.again(first);
+        second.admin().awaitStarted(second.process());
+        try (RawHttp known = new RawHttp(port);
+                RawHttp stranger = new RawHttp(port)) {
+            known.begin("GET /assets/none", "Host: site.test", PASSWORD);
+            stranger.begin("GET /assets/none", "Host: site.test");
+            Waiting.until(
+                    "both requests wait",
+                    () -> second.admin().status().at("/applications/0/waiting").asInt() == 2);
+            rig.scrimp("backend", "-c", backendFile).start();
+
+            assertThat(known.reply().body()).isEqualTo("private");
+            assertThat(stranger.reply().status()).isEqualTo(401);
+        }
+    }
+
+    private static JsonNode json(String withSingleQuotes) throws IOException {
+        return new ObjectMapper().readTree(withSingleQuotes.replace('\'', '"'));
+    }
+
     private void start() throws Exception {
         Path files = directory.resolve("site");
         Files.writeString(Files.createDirectories(files.resolve("assets")).resolve("a.css"), "style");
@@ -91,11 +140,7 @@ class ProtectedFilesIT {
         }
         String served = "'listen-port': %d, 'files': {'dir': '%s', 'fallback': '/index.php', 'php': '%s'}"
                 .formatted(port, files, PhpFpm.start(rig, directory));
-        JsonNode applications = new ObjectMapper()
-                .readTree(APPLICATIONS
-                        .replace("AUTH", AUTH)
-                        .replace("SITE", served)
-                        .replace('\'', '"'));
+        JsonNode applications = json(APPLICATIONS.replace("AUTH", AUTH).replace("SITE", served));
         Site site = new Site(rig, directory);
         site.balancer();
         site.embeddedBackend(

@@ -532,7 +532,23 @@ class TreeIT {
                 "\"filters\": [{\"when\": {\"paths\": \"/x\"}, \"rewrite\": {\"path\": \"/admin\"}}]");
         announce(leaf, "low-closed", program.port(), "\"paths\": \"/admin\", \"filters\": [{" + nobody + "}]");
 
+        filters(top, "steps", "{\"when\": {\"paths\": \"/a/secret\"}, " + nobody + "}");
+        filters(middle, "steps", rewrite("/a", "/b"));
+        announce(leaf, "steps", program.port(), "\"filters\": [" + rewrite("/b", "/c") + "]");
+
+        // The leaf cannot describe this rewrite to its parents, so the top cannot tell which paths to protect.
+        String from = "/" + "f".repeat(600);
+        String to = "/" + "t".repeat(600);
+        filters(top, "long", "{\"when\": {\"paths\": \"" + from + "/secret\"}, " + nobody + "}");
+        announce(leaf, "long", program.port(), "\"filters\": [" + rewrite(from, to) + "]");
+        announce(leaf, "plain", program.port(), "\"filters\": [" + rewrite(from, to) + "]");
+
         Map<String, String> expected = new TreeMap<>();
+        expected.put("steps.test GET /a/page", "/c/page");
+        expected.put("steps.test GET /b/secret", "403");
+        expected.put("steps.test GET /c/secret", "403");
+        expected.put("long.test GET " + to + "/secret", "503");
+        expected.put("plain.test GET " + from, to);
         expected.put("low.test GET /page", "/page");
         expected.put("low.test GET /x", "403");
         expected.put("low.test GET /ADMIN", "403");
@@ -562,6 +578,10 @@ class TreeIT {
             }
             assertThat(outcomes).isEqualTo(expected);
         });
+    }
+
+    private static String rewrite(String from, String to) {
+        return "{\"when\": {\"paths\": \"" + from + "\"}, \"rewrite\": {\"path\": \"" + to + "\"}}";
     }
 
     private void filters(Level at, String application, String filter) throws Exception {

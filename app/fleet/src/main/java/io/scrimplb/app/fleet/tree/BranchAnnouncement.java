@@ -199,11 +199,7 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
      * @param group see {@link #sharedPrograms}; null if the application has its program for itself
      */
     private static ApplicationOptions.@Nullable Content content(ServedApplication application, @Nullable String group) {
-        // There is room for more than ChildRewrites.MAX_PREFIXES, so a parent notices if the list was cut.
-        List<String> substitutes = ChildRewrites.describe(application.upstream()).stream()
-                .filter(entry -> entry.length() <= WireLimits.PATH_CHARS)
-                .limit(ApplicationOptions.Content.MAX_SUBSTITUTES)
-                .toList();
+        List<String> substitutes = ChildRewrites.describe(application.upstream(), WireLimits.PATH_CHARS);
         if (group == null && substitutes.isEmpty()) {
             return null;
         }
