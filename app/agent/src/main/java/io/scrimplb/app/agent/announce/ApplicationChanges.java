@@ -238,11 +238,14 @@ public final class ApplicationChanges implements MembershipEvents {
     public synchronized Optional<Effects> effectsOfRemoving(String name) throws RefusedException {
         ApplicationFlag flag = added().get(name);
         if (flag == null) {
-            refuseIfDefined(name);
-            return canAskAbout(name)
+            Optional<Effects> reopening = canAskAbout(name)
                     ? Optional.of(effects(ask(Inquiry.Question.REMOVING, onlyName(name))))
                             .filter(effects -> !effects.takesAway().isEmpty())
                     : Optional.empty();
+            if (reopening.isEmpty()) {
+                refuseIfDefined(name);
+            }
+            return reopening;
         }
         Optional<String> origin = announcer.origin(name).filter(place -> !place.equals(AddedApplications.NAME));
         if (origin.isPresent()) {

@@ -142,6 +142,12 @@ final class ApplicationTable {
         return closed;
     }
 
+    /** As {@link RegisteredApplication#waitsForRemoval}. */
+    boolean waitsForRemoval(String name) {
+        RegisteredApplication application = applications.get(name);
+        return application != null && application.waitsForRemoval();
+    }
+
     /** A live view, ordered by name. */
     Map<String, RegisteredApplication> applications() {
         return Collections.unmodifiableMap(applications);

@@ -220,8 +220,10 @@ final class ClosedPaths {
     }
 
     private boolean isProtected(String name, Offer offer) {
+        // The source may be protected only by another of its entries.
         return offered.getOrDefault(offer.isStatic() ? StaticOffers.source(name) : offer.source(), Set.of()).stream()
-                .anyMatch(one -> one.readable() && one.key().name().equals(name));
+                        .anyMatch(one -> one.readable() && one.key().name().equals(name))
+                && validator().isProtected(name, offer.terms().written());
     }
 
     /** For each port and path of a host, its claimants in order of priority. */
@@ -353,12 +355,15 @@ final class ClosedPaths {
     }
 
     /**
-     * The entries that {@code scrimp remove} would write. What another source serves stays recorded.
+     * The entries that {@code scrimp remove} would write. What a source still offers stays recorded.
      *
      * @param name as the member calls it. The operator may also name the application of a tenant
      * @param rights of the member
+     * @param withdrawing tells the source that gives up its own definition with this command
+     * @param waitsForRemoval tells the applications whose rivals are let in even if all their places stay recorded
      */
-    List<ClosedPath> removals(String name, Claims rights, String source, Instant now) {
+    List<ClosedPath> removals(
+            String name, Claims rights, Predicate<String> withdrawing, Predicate<String> waitsForRemoval, Instant now) {
         Stream<ClosedPath> named = rights.unlimited()
                 ? entries.getOrDefault(name, List.of()).stream()
                 : all().stream()
@@ -368,9 +373,9 @@ final class ClosedPaths {
         named.forEach(entry -> {
             Key key = new Key(entry);
             List<Place> kept = entry.places().stream()
-                    .filter(place -> sources(new Offered(key, place, true)).anyMatch(other -> !other.equals(source)))
+                    .filter(place -> sources(new Offered(key, place, true)).anyMatch(withdrawing.negate()))
                     .toList();
-            if (kept.size() < entry.places().size()) {
+            if (kept.size() < entry.places().size() || waitsForRemoval.test(entry.name())) {
                 removals.add(
                         new ClosedPath(entry.name(), entry.rights(), kept, nextStamp(key, now), true, Rivals.NONE));
             }

@@ -6,6 +6,7 @@ import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Role;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -45,7 +46,7 @@ final class EndpointOffers {
         RouteSet routes = first.routes();
         Set<String> refusals = new LinkedHashSet<>();
         Set<ApplicationVersion> versions = new HashSet<>();
-        Map<InetSocketAddress, Offer.Entry> accepted = new LinkedHashMap<>();
+        Map<InetSocketAddress, Offer> accepted = new LinkedHashMap<>();
         for (int i = 0; i < entries.size(); i++) {
             Offer offer = i == 0 ? first : check.apply(entries.get(i));
             Branch branch = offer.terms().branch();
@@ -67,7 +68,7 @@ final class EndpointOffers {
                         + " versions; the others are left out");
             } else {
                 versions.add(offer.terms().version());
-                offer.endpoints().forEach(at -> accepted.putIfAbsent(at, new Offer.Entry(at, offer.terms())));
+                offer.endpoints().forEach(at -> accepted.putIfAbsent(at, offer));
                 Optional<RouteSet> both = routes.with(offer.routes());
                 routes = both.orElse(routes);
                 if (both.isEmpty()) {
@@ -77,7 +78,7 @@ final class EndpointOffers {
                 }
             }
         }
-        List<Offer.Entry> all = List.copyOf(accepted.values());
+        List<Offer.Entry> all = asEntries(accepted, routes);
         return new Offer(
                 first.source(),
                 first.protocol(),
@@ -88,6 +89,17 @@ final class EndpointOffers {
                 all.isEmpty() ? first.terms() : all.get(0).terms(),
                 List.copyOf(refusals),
                 all.size() == 1 ? List.of() : all);
+    }
+
+    /** An entry that is left out has to be recognised when the others, and their routes, have gone. So it keeps its own hash. */
+    private static List<Offer.Entry> asEntries(Map<InetSocketAddress, Offer> accepted, RouteSet joined) {
+        List<Offer.Entry> all = new ArrayList<>();
+        accepted.forEach((at, offer) -> all.add(new Offer.Entry(
+                at,
+                offer.routes().equals(joined)
+                        ? offer.terms()
+                        : offer.terms().withDefinitionHash(offer.definitionHash()))));
+        return List.copyOf(all);
     }
 
     private Offer loop(Offer offer, Branch branch) {

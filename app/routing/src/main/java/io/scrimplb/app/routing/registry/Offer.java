@@ -100,7 +100,10 @@ record Offer(
 
     /** A hash of its owner, its routes and its own settings. Another address, version or source does not change it. */
     String definitionHash() {
-        return hash(Arrays.asList(new TreeSet<>(routes.hosts()), routes.paths(), terms.written(), rights, isChild()));
+        return terms.definitionHash() != null
+                ? terms.definitionHash()
+                : hash(Arrays.asList(
+                        new TreeSet<>(routes.hosts()), routes.paths(), terms.written(), rights, isChild()));
     }
 
     /** A hash of its endpoints. A restart of either side does not change it. */
@@ -186,6 +189,7 @@ record Offer(
      * @param branch what is behind it if the source is a child in a tree; else null
      * @param endpointName as {@link Application#endpointName}; empty for a static backend
      * @param content the directory or Unix socket behind its endpoint; empty for an application that listens itself
+     * @param definitionHash the {@link Offer#definitionHash} of an entry whose own routes differ from those of the whole offer; else null
      */
     record Terms(
             int weight,
@@ -197,8 +201,24 @@ record Offer(
             @Nullable Integer listenPort,
             @Nullable Branch branch,
             String endpointName,
-            Optional<LocalContent> content) {
+            Optional<LocalContent> content,
+            @Nullable String definitionHash) {
         private static final String CONNECTION = "backend-tls, proxy-protocol or hsts";
+
+        Terms withDefinitionHash(String hash) {
+            return new Terms(
+                    weight,
+                    version,
+                    compatibleWith,
+                    connection,
+                    settings,
+                    written,
+                    listenPort,
+                    branch,
+                    endpointName,
+                    content,
+                    hash);
+        }
 
         /** Keys of the settings that differ and hold for the whole application. Related ones count as one. */
         List<String> differences(Terms other) {

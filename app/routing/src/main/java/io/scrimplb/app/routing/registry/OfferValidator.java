@@ -145,7 +145,8 @@ final class OfferValidator {
                         application.listenPort(),
                         branch,
                         application.endpointName(),
-                        content(application.options())),
+                        content(application.options()),
+                        null),
                 refusals);
     }
 
@@ -210,7 +211,8 @@ final class OfferValidator {
                         application.listenPort(),
                         null,
                         "",
-                        content(application.options())),
+                        content(application.options()),
+                        null),
                 refusals);
     }
 

@@ -111,7 +111,11 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
         List<String> lines = new ArrayList<>();
         for (ClosedPath entry : removals) {
             lines.add(
-                    "the paths of " + entry.name() + " are no longer closed, so other applications get their requests");
+                    applications.waitsForRemoval(entry.name())
+                            ? "the endpoints of " + entry.name()
+                                    + " that were left out serve it now, with their own filters"
+                            : "the paths of " + entry.name()
+                                    + " are no longer closed, so other applications get their requests");
             if (applications.closed().hasUnreadableDefinition(entry)) {
                 lines.add(
                         "its definition still cannot be used, and will close them again at the next restart or change: correct it or delete it");
@@ -127,7 +131,9 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
             String name = inquiry.application().name();
             Announcement now = Objects.requireNonNullElse(member.announcement, Announcement.NONE);
             List<Application> offered = new ArrayList<>(now.applications());
-            offered.removeIf(one -> one.name().equals(name));
+            // A removal by name alone leaves the member's usable definitions in place.
+            offered.removeIf(one -> one.name().equals(name)
+                    && (one.isClosed() || !inquiry.application().isClosed()));
             if (inquiry.question() == Inquiry.Question.ADDING) {
                 offered.add(inquiry.application());
             }

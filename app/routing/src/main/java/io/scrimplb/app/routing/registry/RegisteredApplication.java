@@ -62,6 +62,10 @@ final class RegisteredApplication {
 
     private @Nullable ApplicationProtocol protocol;
     private RolloutPlan plan = RolloutPlan.NONE;
+
+    /** Whether an offer has changed since a plan was made that divides the versions. */
+    private boolean planIsOutdated;
+
     private RolloutState decisions = RolloutState.UNKNOWN;
     private FilterHolders holders = FilterHolders.NONE;
     private @Nullable List<FilterSpec> lastFilters;
@@ -98,6 +102,7 @@ final class RegisteredApplication {
         copy.adopted = adopted;
         copy.protocol = protocol;
         copy.plan = plan;
+        copy.planIsOutdated = planIsOutdated;
         copy.decisions = decisions;
         copy.holders = holders;
         copy.lastFilters = lastFilters;
@@ -140,6 +145,7 @@ final class RegisteredApplication {
         }
         retained.remove(offer.source());
         offers.put(offer.source(), sharingRoutes(offer));
+        planIsOutdated = !plan.split().groups().isEmpty();
         settle(now);
     }
 
@@ -354,6 +360,12 @@ final class RegisteredApplication {
         return rivals.keepsOut(offer);
     }
 
+    /** Whether nothing serves it, although an offer that is kept out could. */
+    boolean waitsForRemoval() {
+        return availableOffers().stream().noneMatch(Offer::answers)
+                && offers.values().stream().anyMatch(offer -> isKeptOut(offer) && !rivals.isForeign(offer));
+    }
+
     /** Removes the rivals that a change of the offers or a person's decision has settled. */
     Rivals withoutSettled(Rivals known) {
         if (known.waiting().isEmpty()) {
@@ -366,8 +378,8 @@ final class RegisteredApplication {
 
     /**
      * Adds the entries that must not replace the filters of the decisive offer when that disappears. A later version is a new definition, so
-     * it is not added unless it was replaced. With the same version, neither is an entry of the decisive source, which may replace
-     * its own filters, nor an away holder for which the decisive offer only stands in.
+     * it is not added unless it was replaced. With the same version, an away holder for which the decisive offer only stands in
+     * is not added either.
      */
     Rivals withLeftOut(Rivals known, Offer decisive) {
         Rivals next = known;
@@ -377,8 +389,7 @@ final class RegisteredApplication {
             // If both wait, as after a start, it is not known yet which of them protects the application.
             boolean undecided = isHeldBack(decisive) && isHeldBack(entry);
             boolean outdated = age == 0
-                    ? !entry.source().equals(decisive.source())
-                            && (offers.containsKey(entry.source()) || holders.isStranger(entry))
+                    ? offers.containsKey(entry.source()) || holders.isStranger(entry)
                     : !undecided && (age > 0 || decisions.isReplaced(version));
             if (outdated && !isKeptOut(entry) && !FilterHolders.admits(decisive, entry)) {
                 next = next.withWaiting(entry, decisive, decisions.decidedAt());
@@ -532,7 +543,8 @@ final class RegisteredApplication {
         plan = rollouts.plan(name, versions, settled, now);
         // The plan decides whose routes count, and whether present members replace those that are away. If these are
         // needed again, their versions change the plan once more.
-        if (!plan.equals(before) || !retained.isEmpty()) {
+        if (!plan.equals(before) || !retained.isEmpty() || planIsOutdated) {
+            planIsOutdated = false;
             settle(now);
             List<OfferedVersion> next = offeredVersions();
             if (!next.equals(versions)) {
@@ -631,13 +643,18 @@ final class RegisteredApplication {
         });
     }
 
-    /** The offers whose routes count. Those of a version that waits would lead to another version, or take clients from others. */
+    /**
+     * The offers whose routes count. Those of a version that waits would lead to another version, or take clients from others. An outdated
+     * plan ends no claim, because the application would lose its turn to another one that asks for the same route.
+     */
     private List<Offer> serving(List<Offer> among) {
         return plan.split().groups().isEmpty()
                 ? among
                 : among.stream()
-                        .filter(offer -> !offer.byEndpoint().stream()
-                                .allMatch(one -> plan.keepsWaiting(one.terms().version())))
+                        .filter(offer -> (planIsOutdated && requests.contains(offer.request()))
+                                || !offer.byEndpoint().stream()
+                                        .allMatch(one ->
+                                                plan.keepsWaiting(one.terms().version())))
                         .toList();
     }
 

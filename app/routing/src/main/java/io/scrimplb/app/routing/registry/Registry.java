@@ -271,9 +271,16 @@ public final class Registry {
             return Optional.empty();
         }
         Claims rights = OfferIntake.comparable(facts.claims());
-        List<ClosedPath> removals = new ArrayList<>(
-                applications.closed().removals(application.name(), rights, known.handle, clock.instant()));
-        if (!application.isClosed()) {
+        boolean byName = application.isClosed();
+        List<ClosedPath> removals = new ArrayList<>(applications
+                .closed()
+                .removals(
+                        application.name(),
+                        rights,
+                        source -> !byName && source.equals(known.handle),
+                        name -> byName && applications.waitsForRemoval(name),
+                        clock.instant()));
+        if (!byName) {
             // A member that removes its own endpoint does not speak for the backends that are only away.
             removals.removeIf(entry -> !entry.rights().equals(rights)
                     || Optional.ofNullable(applications.applications().get(entry.name()))

@@ -282,10 +282,14 @@ class RegistryProtectionTest {
     }
 
     private static Application admin(@Nullable String settings, int port, @Nullable String version) {
+        return admin("a.test", settings, port, version);
+    }
+
+    private static Application admin(String domain, @Nullable String settings, int port, @Nullable String version) {
         var options = new ApplicationOptions(null, null, null, settings);
         return new Application(
                 "admin",
-                List.of("a.test"),
+                List.of(domain),
                 List.of("/admin"),
                 null,
                 port,
@@ -402,6 +406,107 @@ class RegistryProtectionTest {
 
         decide(RolloutAction.PROMOTE, "1.0.0");
         assertThat(versions(cluster.registry)).containsExactly("1.0.0");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, , a.test", "false, , a.test", "true, 1.0.0, a.test", "true, , b.test"})
+    void anOlderContainerOfTheSameBackendServesOnlyAfterTheCommandThatTheStatusNames(
+            boolean wasProtected, @Nullable String version, String newDomain) throws Exception {
+        Application older = admin(wasProtected ? ALLOW : null, 3000, version);
+        cluster.backend("one", older).registry.spec();
+        cluster.announce("one", admin(newDomain, OTHER_ALLOW, 3001, version), older);
+        assertThat(ports()).containsExactly(3001);
+        assertThat(cluster.problems()).singleElement().asString().contains("is left out");
+
+        cluster.announce("one", older);
+        assertThat(ports()).isEmpty();
+
+        if (version == null) {
+            assertThat(cluster.problems()).anyMatch(line -> line.contains("scrimp remove admin"));
+            remove("lb", "admin");
+        } else {
+            assertThat(cluster.problems()).anyMatch(line -> line.contains("scrimp promote admin " + version));
+            decide(RolloutAction.PROMOTE, version);
+        }
+        assertThat(ports()).containsExactly(3000);
+        assertThat(cluster.problems()).isEmpty();
+    }
+
+    private List<Integer> ports() {
+        return cluster.registry.spec().upstreams().stream()
+                .flatMap(upstream -> upstream.endpoints().stream())
+                .map(endpoint -> endpoint.address().getPort())
+                .toList();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void containersCanBeReplacedWithOtherProtectionOrNoneAndBackAgain(boolean staysProtected) {
+        Application next = admin(staysProtected ? OTHER_ALLOW : null, 3001, null);
+        Application back = admin(ALLOW, 3002, null);
+        cluster.backend("one", ADMIN).registry.spec();
+
+        cluster.announce("one", next, ADMIN);
+        assertThat(ports()).containsExactly(3001);
+        cluster.announce("one", next);
+        assertThat(ports()).containsExactly(3001);
+        cluster.announce("one", back, next);
+        assertThat(ports()).containsExactly(3002);
+        cluster.announce("one", back);
+
+        assertThat(ports()).containsExactly(3002);
+        assertThat(cluster.problems()).isEmpty();
+    }
+
+    @Test
+    void aProtectedContainerStandsInForANewerOneWithoutProtection() {
+        cluster.backend("one", ADMIN).registry.spec();
+        cluster.announce("one", admin(null, 3001, null), ADMIN);
+        assertThat(ports()).containsExactly(3001);
+
+        cluster.announce("one", ADMIN);
+
+        assertThat(ports()).containsExactly(3000);
+    }
+
+    @Test
+    void aBackendThatIsEditedToAnEarlierVersionServesWithItsEarlierProtection() {
+        cluster.backend("one", admin(ALLOW, 3000, "1.0.0")).registry.spec();
+        cluster.announce("one", admin(OTHER_ALLOW, 3000, "2.0.0"));
+        assertThat(versions(cluster.registry)).containsExactly("2.0.0");
+
+        cluster.announce("one", admin(ALLOW, 3000, "1.0.0"));
+
+        assertThat(versions(cluster.registry)).containsExactly("1.0.0");
+    }
+
+    @Test
+    void aRemovalLetsInAReplicaWithItsOwnProtectionOnlyIfNothingServesAndKeepsItsPathRecorded() {
+        cluster.backend("web", SITE).backend("one", admin(OTHER_ALLOW, 3000, null));
+        cluster.backend("two", ADMIN).registry.spec();
+        assertThat(cluster.registry.removals(cluster.member("lb"), ADMIN.closed(0)))
+                .contains(List.of());
+        cluster.die("one");
+        passDays();
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, CLOSED_ROUTE);
+
+        remove("lb", "admin");
+        assertThat(cluster.endpoints("admin")).containsExactly("two");
+
+        announce("two", Claims.UNLIMITED);
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, CLOSED_ROUTE);
+    }
+
+    @Test
+    void anApplicationKeepsItsRouteWhenItsServingBackendChangesToAVersionThatWaits() {
+        cluster.backend("one", admin(ALLOW, 3000, "1.0.0")).registry.spec();
+        cluster.backend("two", admin(ALLOW, 3000, "2.0.0"));
+        cluster.backend("three", application("later", "a.test", "/admin", OTHER_ALLOW));
+        assertThat(cluster.routes()).containsExactly("8080 a.test /admin admin");
+
+        cluster.announce("one", admin(ALLOW, 3000, "2.0.0"));
+
+        assertThat(cluster.routes()).containsExactly("8080 a.test /admin admin");
     }
 
     @Test
