@@ -200,12 +200,13 @@ final class DestinationCheck {
         return siblings;
     }
 
-    /** The prefixes under which the whole site may be served, beginning with the empty one. */
-    private static List<String> sitePrefixes(RequestHead head) {
+    /** The prefixes under which the whole site may be served, beginning with the empty one. A rewrite must be able to remove them. */
+    private List<String> sitePrefixes(RequestHead head) {
+        int longest = routes.rewriteReach(head);
         List<String> prefixes = new ArrayList<>();
         String requested = head.path().decoded();
         for (int slash = 0;
-                slash >= 0 && prefixes.size() <= MAX_PREFIX_SEGMENTS;
+                slash >= 0 && slash <= longest && prefixes.size() <= MAX_PREFIX_SEGMENTS;
                 slash = requested.indexOf('/', slash + 1)) {
             prefixes.add(requested.substring(0, slash));
         }

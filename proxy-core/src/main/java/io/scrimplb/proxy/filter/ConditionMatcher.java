@@ -194,9 +194,8 @@ final class ConditionMatcher {
         if (anyNameHasSuffix(path.fullyDecoded(), colonEndsName)) {
             return true;
         }
-        // Decoding too often hides a suffix only if its first character can be a digit of an escape, as with "db" in
-        // "a%25db".
-        return path.decoded().indexOf('%') >= 0
+        // Decoding hides a suffix only if it begins with a digit of an escape, as "db" does in "a%25db".
+        return path.text().indexOf('%') >= 0
                 && suffixes.stream().anyMatch(suffix -> HexFormat.isHexDigit(suffix.charAt(0)))
                 && path.anyReading(path.text().length(), other -> anyNameHasSuffix(other, colonEndsName));
     }

@@ -338,11 +338,11 @@ public final class FilterChain {
         return rewrites.stream().anyMatch(rewrite -> rewrite.filter().mayRewrite(from, to));
     }
 
-    /** The length in bytes of the longest prefix that a rewrite puts in front of a path. */
+    /** The length in bytes of the longest prefix that a rewrite removes from a path or puts in front of it. */
     public int rewriteReach() {
         int reach = 0;
         for (int i = 0; i < rewrites.size(); i++) {
-            reach = Math.max(reach, rewrites.get(i).filter().newPrefixLength());
+            reach = Math.max(reach, rewrites.get(i).filter().reach());
         }
         return reach;
     }

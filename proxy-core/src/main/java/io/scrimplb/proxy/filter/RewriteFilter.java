@@ -135,9 +135,10 @@ final class RewriteFilter implements RequestFilter {
         return null;
     }
 
-    /** The length in bytes of the prefix that it puts in front of a path. */
-    int newPrefixLength() {
-        return newPrefix.length();
+    /** The length in bytes of the longest prefix that it removes from a path or puts in front of it. */
+    int reach() {
+        return Math.max(
+                newPrefix.length(), prefixes.isEmpty() ? 0 : prefixes.get(0).length());
     }
 
     /** Whether replacing a prefix turns one decoded path into another, if case is ignored. */

@@ -24,7 +24,7 @@ interface PathIndex {
     /** An upper bound for the length in bytes of the prefixes that have a beginning, which is given in lower case. 0 if there are none. */
     int reach(byte[] beginning);
 
-    /** The length in bytes of the longest prefix that the rewrite of any route puts in front of a path. */
+    /** The length in bytes of the longest prefix that the rewrite of any route removes from a path or puts in front of it. */
     int rewriteReach();
 
     /** The routes, each once. */

@@ -196,7 +196,7 @@ public final class RouteTable {
     }
 
     /**
-     * The {@link RequestPath#reach} of the routes for the host of a request, and of the prefixes that their rewrites produce.
+     * The {@link RequestPath#reach} of the routes for the host of a request, and of the prefixes in their rewrites.
      *
      * @param directory stands in front of the path when the routes are looked up; empty for none
      */
@@ -211,6 +211,15 @@ public final class RouteTable {
             if (paths.rewriteReach() >= path.beginning().length()) {
                 reach = Math.max(reach, paths.rewriteReach());
             }
+        }
+        return reach;
+    }
+
+    /** The length in bytes of the longest prefix that a route for the host of a request removes from a path or puts in front of it. */
+    public int rewriteReach(RequestHead head) {
+        int reach = 0;
+        for (PathIndex paths : fitting(head.bytes, head.hostStart, head.hostEnd - head.hostStart)) {
+            reach = Math.max(reach, paths.rewriteReach());
         }
         return reach;
     }

@@ -112,7 +112,7 @@ class AllocationTest {
         }
     }
 
-    private static long allocatedByLoops() {
+    static long allocatedByLoops() {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long[] loops = Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> thread.getName().startsWith("scrimp-loop"))

@@ -218,6 +218,28 @@ class ProtectedPathsTest {
         assertThat(outcome(sent)).isEqualTo(got);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"/a%25db", "/a%25db;%2F..%2Fx", "/a%c0%a5db"})
+    void aSuffixIsNotHiddenByDecodingTooOften(String sent) throws IOException {
+        start(protection("when suffixes=db"));
+
+        assertThat(outcome(sent)).isEqualTo("403");
+    }
+
+    @Test
+    void aLongPathIsNotCopiedForEachOfItsReadings() throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address())
+                .upstream(application("admin", endpoint, NOBODY, rewrite("/admin /private")))
+                .route("*", "/admin", "admin"));
+        String target = "/a;" + "x".repeat(30_000) + "/b./c./d%20/e%5c/f%252f/g/h/index.php/i";
+        assertThat(outcome(target)).isEqualTo(target);
+
+        long before = AllocationTest.allocatedByLoops();
+        assertThat(outcome(target)).isEqualTo(target);
+
+        assertThat(AllocationTest.allocatedByLoops() - before).isLessThan(100L * target.length());
+    }
+
     @Test
     void anotherSpellingOfAClosedPathIsNoErrorOfTheApplicationAtTheRoot() throws IOException {
         proxy.start(SpecBuilder.webTo(endpoint.address())
