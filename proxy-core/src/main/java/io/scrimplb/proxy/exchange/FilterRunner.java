@@ -141,7 +141,7 @@ final class FilterRunner extends ParsedRequest {
         if (reply != null) {
             return false;
         }
-        if (loop.memory().budget().isRefused(stream().peer().inet(), loop.now())) {
+        if (loop.memory().budget().isRefused(stream().holder().clientChannel(), loop.now())) {
             reply = LocalReply.MEMORY_LIMIT;
             return false;
         }

@@ -134,8 +134,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         if (unrouted != null) {
             return;
         }
-        InetSocketAddress from = ClientAddresses.of(client).client();
-        if (from != null && loop.memory().budget().isRefused(from.getAddress(), loop.now())) {
+        if (loop.memory().budget().isRefused(client, loop.now())) {
             end(ErrorCause.MEMORY_LIMIT);
             client.close();
             return;
@@ -152,6 +151,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         attempt.of(to);
         connectTimeout = snapshot.connectTimeout(to);
         tunnelIdle = snapshot.deadlines(to).tunnelIdle();
+        InetSocketAddress from = ClientAddresses.of(client).client();
         attempt.from(from == null ? null : from.getAddress(), listener.version());
         if (to.balancer().reads() && from != null) {
             attempt.describe(new BalancedSession(from.getAddress()));

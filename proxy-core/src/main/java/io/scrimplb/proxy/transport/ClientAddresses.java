@@ -99,6 +99,21 @@ public record ClientAddresses(
         return channel.hasAttr(SHARED) && channel.attr(SHARED).get();
     }
 
+    /**
+     * Whether the channel is {@linkplain #isShared shared}, or comes from this host or a private network. That is how clients arrive through
+     * Docker's userland proxy or a tunnel that nobody has configured as trusted.
+     */
+    static boolean mayBeShared(Channel channel) {
+        return isShared(channel) || of(channel).isNearby();
+    }
+
+    private boolean isNearby() {
+        return client != null
+                && local != null
+                && (client.getAddress().isSiteLocalAddress()
+                        || client.getAddress().equals(local.getAddress()));
+    }
+
     /** Stores the PROXY header of a channel. To be called on its event loop. */
     public static void store(Channel channel, ProxyHeader header) {
         channel.attr(HEADER).set(header);

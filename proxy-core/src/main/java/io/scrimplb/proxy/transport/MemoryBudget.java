@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.transport;
 
+import io.netty.channel.Channel;
 import io.netty.util.internal.PlatformDependent;
-import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -12,6 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The memory that the connections of a proxy may hold, and what they hold now. All other limits on their memory are derived from it.
@@ -157,9 +158,15 @@ public final class MemoryBudget {
         return pacedRequests[(int) (client * hashFactor >>> (Long.SIZE - COUNTER_BITS))];
     }
 
-    /** Whether a client has just exceeded {@link #CLIENT_CEILING_BYTES}. Its new requests and sessions must not reach an application. */
-    public boolean isRefused(InetAddress client, long nowNanos) {
-        return !refused.isEmpty() && isRefused(ClientAddresses.clientKey(client), nowNanos);
+    /**
+     * Whether the client of a connection has just exceeded {@link #CLIENT_CEILING_BYTES}. Its new requests and sessions must not reach an
+     * application. A peer that may bring many clients is never refused, or one of them could lock out all. To be called on the connection's event loop.
+     */
+    public boolean isRefused(@Nullable Channel client, long nowNanos) {
+        return !refused.isEmpty()
+                && client != null
+                && !ClientAddresses.mayBeShared(client)
+                && isRefused(ClientAddresses.clientKey(client), nowNanos);
     }
 
     boolean isRefused(long client, long nowNanos) {

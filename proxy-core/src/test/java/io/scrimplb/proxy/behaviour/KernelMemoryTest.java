@@ -140,8 +140,12 @@ class KernelMemoryTest {
     }
 
     private RawClient clientAt(String address) throws IOException {
-        return proxy.with(RawClient.over(
-                new Socket(proxy.web().getAddress(), proxy.web().getPort(), InetAddress.getByName(address), 0)));
+        return proxy.with(RawClient.over(socketAt(address)));
+    }
+
+    private Socket socketAt(String address) throws IOException {
+        return proxy.with(
+                new Socket(proxy.web().getAddress(), proxy.web().getPort(), InetAddress.getByName(address), 0));
     }
 
     private void awaitCutDownTo(int connections) {
@@ -261,27 +265,31 @@ class KernelMemoryTest {
     @Test
     void aClientBeyondItsCeilingGetsNoNewRequestsThrough() throws IOException {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
-        stallBeyondCeiling();
+        stallBeyondCeiling(H2Client.over(socketAt("127.0.0.2")));
         int requests = endpoint.requests();
 
-        assertThat(proxy.client().get("a.test", "/5").status()).isEqualTo(503);
-        assertThat(withWindow(100_000, 0, 0).fetch("a.test", "/5").status()).isEqualTo(503);
+        assertThat(clientAt("127.0.0.2").get("a.test", "/5").status()).isEqualTo(503);
+        assertThat(H2Client.over(socketAt("127.0.0.2")).fetch("a.test", "/5").status())
+                .isEqualTo(503);
         assertThat(endpoint.requests()).isEqualTo(requests);
     }
 
     @Test
     @Tag(Part.TIMING)
-    void aRefusedClientIsServedAgainLater() {
+    void aRefusedClientIsServedAgainLater() throws IOException {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
-        stallBeyondCeiling();
+        stallBeyondCeiling(H2Client.over(socketAt("127.0.0.2")));
 
-        await().until(() -> proxy.client().get("a.test", "/5").status() == 200);
+        await().until(() -> clientAt("127.0.0.2").get("a.test", "/5").status() == 200);
     }
 
     /** The client takes the beginning of each response, so its share alone would give it five seconds. */
-    private void stallBeyondCeiling() {
+    private void stallBeyondCeiling(H2Client client) throws IOException {
         together = new CountDownLatch(50);
-        withWindow(2_000, 50, LARGE);
+        client.keepingWindows().send(H2Frame.settings(H2Frame.INITIAL_WINDOW_SIZE, 2_000));
+        for (int i = 0; i < 50; i++) {
+            client.get("a.test", "/" + LARGE);
+        }
         awaitCutDownTo(0);
     }
 
@@ -412,6 +420,21 @@ class KernelMemoryTest {
         }
 
         awaitCutDownTo(0);
+    }
+
+    /** In the first case the client has the trusted proxy's own address. With IPv6, any neighbour in its /48 has that effect. */
+    @ParameterizedTest(name = "after {0} has stalled")
+    @CsvSource({"127.0.0.2,127.0.0.2,200", "172.17.0.1,,200", "127.0.0.1,,200", "192.0.2.1,,503"})
+    void aPeerThatMayBringManyClientsIsNotRefused(String stalling, String trustedPeer, int status) throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address()).trusted("127.0.0.0/8"));
+        String header = "PROXY TCP4 " + stalling + " 127.0.0.1 1234 80\r\n";
+        stallBeyondCeiling(proxy.with(H2Client.silent(proxy.web(), 0))
+                .raw(header.getBytes(US_ASCII))
+                .preface());
+
+        RawClient next = trustedPeer == null ? proxy.client().send(header) : clientAt(trustedPeer);
+
+        assertThat(next.get("a.test", "/5").status()).isEqualTo(status);
     }
 
     /** The downloads have been fast, so their buffers have grown. */
