@@ -46,6 +46,12 @@ final class KernelBacklog {
     /** A connection that has not even taken this much has never opened its window, and is not waited for. */
     private static final int FIRST_BYTES = 1024;
 
+    /** A connection shows that it is reading if it takes this much between two sweeps while data waits for it. */
+    private static final int READ_PER_SWEEP_BYTES = 1024;
+
+    /** The longest gap, in sweeps, that a connection can earn by reading. After it, the connection has stopped reading anyway. */
+    private static final long MAX_EXCUSED_SWEEPS = STOPPED_NANOS / STALLED_NANOS;
+
     private static final AttributeKey<KernelBacklog> OF_CLIENT = AttributeKey.valueOf(KernelBacklog.class, "client");
     private static final AttributeKey<StallTimer> OF_SOCKET = AttributeKey.valueOf(KernelBacklog.class, "socket");
 
@@ -65,6 +71,12 @@ final class KernelBacklog {
     private long applicationBytes;
 
     private boolean stopped;
+
+    /** What the connection had transferred at the last sweep, if data was waiting for its line then; otherwise -1. */
+    private long transferredBytes = -1;
+
+    /** For so many more sweeps the connection counts as reading; see {@link #observeReading}. */
+    private long excusedSweeps;
 
     private KernelBacklog(long nowNanos) {
         reading.restart(nowNanos);
@@ -137,6 +149,28 @@ final class KernelBacklog {
             }
         });
         stopped = mark < FIRST_BYTES || stillNanos >= STOPPED_NANOS;
+        observeReading(client, mark);
+    }
+
+    /**
+     * Tells a slow line from a client that holds its responses back. On a slow line, data always waits in the client's socket, and some of it
+     * is delivered between two sweeps. Each such sweep excuses the next one too if several responses share the line, because a gap in the
+     * network stalls them all at once.
+     */
+    private void observeReading(Channel client, long mark) {
+        boolean measurable = KernelSocket.isAvailable(client);
+        if (measurable ? !wasQueued(client) : waitingResponses == 0) {
+            transferredBytes = -1;
+            excusedSweeps = 0;
+            return;
+        }
+        // The mark follows the writes to the socket, which can be seconds apart on a slow line.
+        long transferred = measurable ? KernelSocket.transferredBytes(client) : mark;
+        excusedSweeps = Math.max(0, excusedSweeps - 1);
+        if (transferredBytes >= 0 && transferred - transferredBytes >= READ_PER_SWEEP_BYTES) {
+            excusedSweeps = Math.min(MAX_EXCUSED_SWEEPS, excusedSweeps + (waitingResponses > 1 ? 2 : 1));
+        }
+        transferredBytes = transferred;
     }
 
     private static boolean isHeldUp(Channel socket) {
@@ -205,9 +239,10 @@ final class KernelBacklog {
 
     /**
      * Bytes that count for the client's ceiling: its responses in the stalled sockets, and in the applications behind them. Uploads are left
-     * out, because a short pause of the application is not the client's fault.
+     * out, because a short pause of the application is not the client's fault. Nothing counts while the connection is reading, because its
+     * responses then only wait for their turn.
      */
     long ceilingBytes() {
-        return ceilingBytes;
+        return excusedSweeps > 0 ? 0 : ceilingBytes;
     }
 }

@@ -437,6 +437,30 @@ class KernelMemoryTest {
         assertThat(next.get("a.test", "/5").status()).isEqualTo(status);
     }
 
+    /** The images begin too late for the pacing to hold them back, and together they exceed the ceiling. The line takes 400 kB a second. */
+    @Test
+    @Tag(Part.TIMING)
+    void aBrowserOnASlowLineKeepsResponsesThatWaitForTheirTurn() throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        int images = 60;
+        int size = 1 << 20;
+        together = new CountDownLatch(images);
+        H2Client browser = proxy.with(H2Client.small(proxy.web(), H2Frame.INITIAL_WINDOW_SIZE, 6 << 20))
+                .send(H2Frame.windowUpdate(0, 1 << 30))
+                .keepingWindows();
+        for (int i = 0; i < images; i++) {
+            browser.get("a.test", "/" + size);
+        }
+
+        for (int i = 0; i < 75; i++) {
+            readData(browser, 16_000);
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(40));
+        }
+
+        assertThat(budget().evicted()).isZero();
+        readData(browser, (images - 3L) * size);
+    }
+
     /** The downloads have been fast, so their buffers have grown. */
     @Test
     void aFewPausedDownloadsCountAndGoOn() throws IOException {
