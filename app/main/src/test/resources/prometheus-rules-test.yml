@@ -1,6 +1,6 @@
 # Tests of the alert rules: promtool test rules FILE
 rule_files:
-  - ../../../dist/monitoring/prometheus-rules.yml
+  - ../../../../dist/monitoring/prometheus-rules.yml
 evaluation_interval: 1m
 tests:
   - name: all is well
