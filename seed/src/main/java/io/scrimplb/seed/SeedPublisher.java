@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -107,7 +108,7 @@ public final class SeedPublisher implements AutoCloseable {
             SeedProvider provider, OwnSeed own, PushSchedule plan, Listener listener) {
         return provider.store().map(store -> {
             PushTimer timer = PushTimer.onOwnThread("scrimp-seed-push");
-            Time time = new Time(Clock.systemUTC(), RandomGenerator.getDefault(), timer);
+            Time time = new Time(Clock.systemUTC(), new SplittableRandom(), timer);
             SeedPublisher publisher = new SeedPublisher(provider, store, own, plan, listener, time);
             publisher.start();
             return publisher;
