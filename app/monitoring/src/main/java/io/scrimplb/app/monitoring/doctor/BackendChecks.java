@@ -45,7 +45,7 @@ public final class BackendChecks {
                 () -> KnownProblems.of(snapshot.get().problems().stream()
                         .map(KnownProblems::reported)
                         .toList()),
-                List.of(
+                () -> List.of(
                         new Check(KnownProblems.CLUSTER, () -> cluster(snapshot.get())),
                         new Check(SeedCheck.NAME, seeds::run),
                         new Check(EndpointCheck.NAME, () -> applications(snapshot.get())),

@@ -13,6 +13,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +35,7 @@ public final class Doctor {
     record Check(String name, Callable<List<Diagnosis>> body) {}
 
     private final Callable<List<Diagnosis>> known;
-    private final List<Check> checks;
+    private final Supplier<List<Check>> allChecks;
     private final Duration limit;
     private @Nullable CompletableFuture<List<Diagnosis>> running;
 
@@ -43,13 +44,16 @@ public final class Doctor {
     }
 
     Doctor(List<Check> checks, Duration limit) {
-        this(List::of, checks, limit);
+        this(List::of, () -> checks, limit);
     }
 
-    /** @param known the list of problems. It comes first, and no check says "ok" about a matter in which it has something */
-    Doctor(Callable<List<Diagnosis>> known, List<Check> checks, Duration limit) {
+    /**
+     * @param known the list of problems. It comes first, and no check says "ok" about a matter in which it has something
+     * @param checks called for each run, so that the checks take no memory until somebody asks for them
+     */
+    Doctor(Callable<List<Diagnosis>> known, Supplier<List<Check>> checks, Duration limit) {
         this.known = known;
-        this.checks = List.copyOf(checks);
+        this.allChecks = checks;
         this.limit = limit;
     }
 
@@ -85,6 +89,7 @@ public final class Doctor {
     }
 
     private List<Diagnosis> runAll() {
+        List<Check> checks = allChecks.get();
         List<Future<List<Diagnosis>>> started = new ArrayList<>();
         try {
             long end = System.nanoTime() + limit.toNanos();

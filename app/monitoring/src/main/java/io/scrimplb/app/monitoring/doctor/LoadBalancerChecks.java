@@ -46,7 +46,7 @@ public record LoadBalancerChecks(
         return new Doctor(
                 () -> KnownProblems.of(StatusView.read(false, fleet.read(FleetPart.PROBLEMS, ""))
                         .problems()),
-                List.of(
+                () -> List.of(
                         new Check(KnownProblems.CLUSTER, this::cluster),
                         new Check("ports", () -> ports(new PortCheck(others, Version.current()))),
                         new Check(SeedCheck.NAME, seeds::run),
