@@ -1,0 +1,461 @@
+package io.scrimplb.seed.io;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts records to JSON and back. Immutable and thread-safe.
+ *
+ * <ul>
+ *   <li>A record is an object. Its fields have the names of the components in kebab case, and the same order.
+ *   <li>An enum constant is its name in kebab case. Reading also accepts the name as it is written in Java.
+ *   <li>A value that is declared as a sealed interface is the object of its record, with the record's name in the field {@code type}.
+ *   <li>A {@code List} or {@code Set} is an array, and a {@code Map} is an object. They are unmodifiable after reading.
+ *   <li>An {@code Instant} is a string as in RFC 3339, a {@code Duration} is a number of milliseconds, and a {@code byte[]} is Base64.
+ *   <li>A {@code JsonNode} is passed through. Any other type needs a conversion; see {@link #with}.
+ * </ul>
+ *
+ * <p>An empty {@code Optional}, a null and a {@code double} that is not finite are left out when writing. When reading, an absent or null
+ * field gives an empty {@code Optional}, an empty collection, {@code false}, or null for a {@code @Nullable} component. All other fields are
+ * required. Unknown fields are ignored, so that a later version can add some. Values are never coerced: {@code "1"} is not a number.
+ *
+ * <p>A record checks its own limits by throwing {@link IllegalArgumentException} from its constructor. The size of a document is limited by
+ * the {@link JsonTrees} that parses it.
+ *
+ * <p>Three of Jackson's annotations are honoured on components: {@link JsonProperty} for another name, {@link JsonUnwrapped}, and {@link
+ * JsonInclude} with {@code ALWAYS} (writes null) or {@code NON_DEFAULT} (leaves out zero, false, and an empty string or collection, and reads
+ * an absent field as that). Jackson's own {@code ObjectMapper} is not used because it takes 8 MB of memory, and jackson-jr reads neither {@code
+ * Optional} nor sealed types and accepts a document in which required fields are missing.
+ */
+public final class JsonBinding {
+    /** The binding for the types that are listed above. */
+    public static final JsonBinding STANDARD = new JsonBinding(Map.of())
+            .with(Instant.class, String.class, Instant::toString, Instant::parse)
+            .with(Duration.class, Long.class, Duration::toMillis, Duration::ofMillis)
+            .with(byte[].class, String.class, Base64.getEncoder()::encodeToString, Base64.getDecoder()::decode);
+
+    private static final String TYPE_FIELD = "type";
+    private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
+    private static final JsonTrees TREES = new JsonTrees();
+
+    private static final ClassValue<Shape> SHAPES = new ClassValue<>() {
+        @Override
+        protected Shape computeValue(Class<?> type) {
+            return Shape.of(type);
+        }
+    };
+
+    private final Map<Class<?>, Conversion<?, ?>> conversions;
+
+    private JsonBinding(Map<Class<?>, Conversion<?, ?>> conversions) {
+        this.conversions = conversions;
+    }
+
+    /**
+     * Returns a binding that represents a type by another one, such as an address by a string. This takes precedence over the rules above.
+     *
+     * @param form a type that the binding can already convert
+     * @param reader may throw any {@link RuntimeException} to refuse a value
+     */
+    public <T, F> JsonBinding with(Class<T> type, Class<F> form, Function<T, F> writer, Function<F, T> reader) {
+        Map<Class<?>, Conversion<?, ?>> all = new HashMap<>(conversions);
+        all.put(type, new Conversion<>(type, form, writer, reader));
+        return new JsonBinding(all);
+    }
+
+    /** Returns the object for a record. */
+    public ObjectNode toTree(Record value) {
+        return (ObjectNode) write(value, value.getClass());
+    }
+
+    /** Returns the JSON for a value of a declared type, which matters if that is a sealed interface. */
+    public <T> JsonNode toTree(T value, Class<T> type) {
+        return write(value, type);
+    }
+
+    /** Returns the JSON text for a record, on one line. */
+    public String toText(Record value) {
+        return TREES.text(write(value, value.getClass()));
+    }
+
+    /**
+     * Reads a value from a tree.
+     *
+     * @throws JsonBindingException if the tree does not fit the type, or a constructor refuses its values
+     */
+    public <T> T fromTree(JsonNode json, Class<T> type) {
+        return type.cast(read(json, type));
+    }
+
+    /**
+     * Reads a value from a text whose size the caller has limited.
+     *
+     * @throws JsonBindingException if the text is not JSON, and as {@link #fromTree}
+     */
+    public <T> T fromText(String json, Class<T> type) {
+        try {
+            return fromTree(TREES.readTree(json), type);
+        } catch (IOException e) {
+            throw new JsonBindingException("", "is not valid JSON", e);
+        }
+    }
+
+    private JsonNode write(@Nullable Object value, Type type) {
+        Class<?> declared = rawClass(type);
+        Conversion<?, ?> conversion = conversions.get(declared);
+        if (value == null) {
+            return NODES.nullNode();
+        } else if (conversion != null) {
+            return write(conversion.write(value), conversion.form());
+        } else if (value instanceof Optional<?> optional) {
+            return write(optional.orElse(null), argument(type, 0));
+        } else if (value instanceof JsonNode node) {
+            return node;
+        } else if (value instanceof Collection<?> elements) {
+            ArrayNode array = NODES.arrayNode(elements.size());
+            for (Object element : elements) {
+                array.add(write(element, argument(type, 0)));
+            }
+            return array;
+        } else if (value instanceof Map<?, ?> map) {
+            ObjectNode object = NODES.objectNode();
+            for (Map.Entry<?, ?> entry : map.entrySet()) {
+                object.set(
+                        write(entry.getKey(), argument(type, 0)).asText(), write(entry.getValue(), argument(type, 1)));
+            }
+            return object;
+        } else if (value instanceof Record record) {
+            return writeRecord(record, declared.isInterface());
+        }
+        return writeScalar(value);
+    }
+
+    private ObjectNode writeRecord(Record record, boolean withType) {
+        Shape shape = SHAPES.get(record.getClass());
+        ObjectNode object = NODES.objectNode();
+        if (withType) {
+            object.put(TYPE_FIELD, shape.name());
+        }
+        for (Property property : shape.properties()) {
+            JsonNode node = write(property.valueIn(record), property.type());
+            if (property.unwrapped() && node instanceof ObjectNode inner) {
+                object.setAll(inner);
+            } else if (property.includes(node)) {
+                object.set(property.name(), node);
+            }
+        }
+        return object;
+    }
+
+    private static JsonNode writeScalar(Object value) {
+        if (value instanceof String text) {
+            return NODES.textNode(text);
+        } else if (value instanceof Boolean flag) {
+            return NODES.booleanNode(flag);
+        } else if (value instanceof Integer number) {
+            return NODES.numberNode(number);
+        } else if (value instanceof Long number) {
+            return NODES.numberNode(number);
+        } else if (value instanceof Double number) {
+            return Double.isFinite(number) ? NODES.numberNode(number) : NODES.nullNode();
+        } else if (value instanceof Enum<?> constant) {
+            return NODES.textNode(label(constant));
+        }
+        throw new IllegalStateException("no JSON form for " + value.getClass());
+    }
+
+    private Object read(JsonNode json, Type type) {
+        Class<?> declared = rawClass(type);
+        Conversion<?, ?> conversion = conversions.get(declared);
+        if (conversion != null) {
+            return conversion.read(read(json, conversion.form()));
+        } else if (declared == Optional.class) {
+            return json.isNull() ? Optional.empty() : Optional.of(read(json, argument(type, 0)));
+        } else if (JsonNode.class.isAssignableFrom(declared)) {
+            require(declared.isInstance(json), "has the wrong type");
+            return json;
+        } else if (Collection.class.isAssignableFrom(declared)) {
+            return readCollection(json, type);
+        } else if (Map.class.isAssignableFrom(declared)) {
+            return readMap(json, type);
+        } else if (declared.isRecord()) {
+            return readRecord(json, declared);
+        } else if (declared.isInterface() && declared.isSealed()) {
+            Class<?> record = permittedRecord(declared, json.path(TYPE_FIELD).asText());
+            if (record == null) {
+                throw new JsonBindingException(TYPE_FIELD, "is missing or not known", null);
+            }
+            return readRecord(json, record);
+        }
+        return readScalar(json, declared);
+    }
+
+    private Collection<Object> readCollection(JsonNode json, Type type) {
+        require(json.isArray(), "must be a list");
+        List<Object> elements = new ArrayList<>(json.size());
+        for (JsonNode element : json) {
+            try {
+                elements.add(read(element, argument(type, 0)));
+            } catch (JsonBindingException e) {
+                throw e.withParent("[" + elements.size() + "]");
+            }
+        }
+        Class<?> declared = rawClass(type);
+        if (declared == SortedSet.class) {
+            return Collections.unmodifiableSortedSet(new TreeSet<>(elements));
+        }
+        return declared == Set.class
+                ? Collections.unmodifiableSet(new LinkedHashSet<>(elements))
+                : List.copyOf(elements);
+    }
+
+    private Map<Object, Object> readMap(JsonNode json, Type type) {
+        require(json.isObject(), "must be an object");
+        Map<Object, Object> map = new LinkedHashMap<>();
+        for (Map.Entry<String, JsonNode> field : json.properties()) {
+            try {
+                map.put(
+                        read(NODES.textNode(field.getKey()), argument(type, 0)),
+                        read(field.getValue(), argument(type, 1)));
+            } catch (JsonBindingException e) {
+                // The key is text from the document, so its position stands for it.
+                throw e.withParent("[" + map.size() + "]");
+            }
+        }
+        return rawClass(type) == SortedMap.class
+                ? Collections.unmodifiableSortedMap(new TreeMap<>(map))
+                : Collections.unmodifiableMap(map);
+    }
+
+    private Object readRecord(JsonNode json, Class<?> type) {
+        require(json.isObject(), "must be an object");
+        Shape shape = SHAPES.get(type);
+        List<@Nullable Object> values = new ArrayList<>();
+        for (Property property : shape.properties()) {
+            values.add(property.unwrapped() ? read(json, property.type()) : readField(json, property));
+        }
+        return shape.create(values.toArray());
+    }
+
+    private @Nullable Object readField(JsonNode object, Property property) {
+        try {
+            if (object.hasNonNull(property.name())) {
+                return read(object.get(property.name()), property.type());
+            }
+            return property.nullable() ? null : read(property.whenAbsent(), property.type());
+        } catch (JsonBindingException e) {
+            throw e.withParent(property.name());
+        }
+    }
+
+    private static Object readScalar(JsonNode json, Class<?> type) {
+        if (type == String.class) {
+            require(json.isTextual(), "must be a string");
+            return json.textValue();
+        } else if (type == boolean.class || type == Boolean.class) {
+            require(json.isBoolean(), "must be true or false");
+            return json.booleanValue();
+        } else if (type == int.class || type == Integer.class) {
+            require(json.isIntegralNumber() && json.canConvertToInt(), "must be a whole number in range");
+            return json.intValue();
+        } else if (type == long.class || type == Long.class) {
+            require(json.isIntegralNumber() && json.canConvertToLong(), "must be a whole number in range");
+            return json.longValue();
+        } else if (type == double.class || type == Double.class) {
+            require(json.isNumber() && Double.isFinite(json.doubleValue()), "must be a number");
+            return json.doubleValue();
+        } else if (type.isEnum()) {
+            for (Object value : type.getEnumConstants()) {
+                Enum<?> constant = (Enum<?>) value;
+                if (label(constant).equals(json.textValue()) || constant.name().equals(json.textValue())) {
+                    return constant;
+                }
+            }
+            throw new JsonBindingException("", "is not a known value", null);
+        }
+        throw new IllegalStateException("no JSON form for " + type);
+    }
+
+    private static @Nullable Class<?> permittedRecord(Class<?> type, String name) {
+        if (type.isRecord()) {
+            return kebabCase(type.getSimpleName()).equals(name) ? type : null;
+        }
+        for (Class<?> permitted : type.getPermittedSubclasses()) {
+            Class<?> found = permittedRecord(permitted, name);
+            if (found != null) {
+                return found;
+            }
+        }
+        return null;
+    }
+
+    private static void require(boolean condition, String reason) {
+        if (!condition) {
+            throw new JsonBindingException("", reason, null);
+        }
+    }
+
+    private static JsonBindingException refusal(Throwable cause) {
+        return new JsonBindingException("", Objects.requireNonNullElse(cause.getMessage(), "is not valid"), cause);
+    }
+
+    private static Class<?> rawClass(Type type) {
+        return (Class<?>) (type instanceof ParameterizedType generic ? generic.getRawType() : type);
+    }
+
+    private static Type argument(Type type, int index) {
+        return ((ParameterizedType) type).getActualTypeArguments()[index];
+    }
+
+    private static String label(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    private static String kebabCase(String camelCase) {
+        StringBuilder name = new StringBuilder();
+        for (char letter : camelCase.toCharArray()) {
+            if (Character.isUpperCase(letter) && !name.isEmpty()) {
+                name.append('-');
+            }
+            name.append(Character.toLowerCase(letter));
+        }
+        return name.toString();
+    }
+
+    private record Conversion<T, F>(Class<T> type, Class<F> form, Function<T, F> writer, Function<F, T> reader) {
+        Object write(Object value) {
+            return writer.apply(type.cast(value));
+        }
+
+        Object read(Object value) {
+            try {
+                return reader.apply(form.cast(value));
+            } catch (RuntimeException e) {
+                throw new JsonBindingException("", "is not valid", e);
+            }
+        }
+    }
+
+    /** The components and the canonical constructor of a record class. */
+    private record Shape(String name, List<Property> properties, Constructor<?> constructor) {
+        static Shape of(Class<?> type) {
+            try {
+                RecordComponent[] components = type.getRecordComponents();
+                List<Property> properties = new ArrayList<>();
+                Class<?>[] parameters = new Class<?>[components.length];
+                for (RecordComponent component : components) {
+                    parameters[properties.size()] = component.getType();
+                    properties.add(Property.of(type.getDeclaredField(component.getName())));
+                }
+                Constructor<?> constructor = type.getDeclaredConstructor(parameters);
+                constructor.setAccessible(true);
+                return new Shape(kebabCase(type.getSimpleName()), List.copyOf(properties), constructor);
+            } catch (ReflectiveOperationException e) {
+                throw new IllegalStateException("cannot inspect " + type, e);
+            }
+        }
+
+        Object create(@Nullable Object[] values) {
+            try {
+                return constructor.newInstance(values);
+            } catch (InvocationTargetException e) {
+                if (e.getCause() instanceof Error error) {
+                    throw error;
+                }
+                throw refusal(Objects.requireNonNullElse(e.getCause(), e));
+            } catch (ReflectiveOperationException e) {
+                throw new IllegalStateException("cannot create " + name, e);
+            }
+        }
+    }
+
+    /** A component of a record. It is read through its field, because Java 17 generates a class for each method that reflection calls often. */
+    private record Property(
+            String name, Type type, Field field, JsonInclude.Include inclusion, boolean unwrapped, boolean nullable) {
+        static Property of(Field field) {
+            field.setAccessible(true);
+            JsonProperty renamed = field.getAnnotation(JsonProperty.class);
+            JsonInclude include = field.getAnnotation(JsonInclude.class);
+            return new Property(
+                    renamed == null ? kebabCase(field.getName()) : renamed.value(),
+                    field.getGenericType(),
+                    field,
+                    include == null ? JsonInclude.Include.NON_NULL : include.value(),
+                    field.isAnnotationPresent(JsonUnwrapped.class),
+                    field.getAnnotatedType().isAnnotationPresent(Nullable.class));
+        }
+
+        @Nullable
+        Object valueIn(Record record) {
+            try {
+                return field.get(record);
+            } catch (IllegalAccessException e) {
+                throw new IllegalStateException("cannot read " + field, e);
+            }
+        }
+
+        boolean includes(JsonNode value) {
+            return switch (inclusion) {
+                case ALWAYS -> true;
+                case NON_DEFAULT -> !value.isNull() && !isDefault(value);
+                default -> !value.isNull();
+            };
+        }
+
+        private static boolean isDefault(JsonNode value) {
+            if (value.isContainerNode()) {
+                return value.isEmpty();
+            }
+            return value.isTextual() ? value.textValue().isEmpty() : value.asDouble() == 0;
+        }
+
+        /** Returns the JSON that an absent field stands for. */
+        JsonNode whenAbsent() {
+            Class<?> declared = field.getType();
+            if (declared == Optional.class) {
+                return NODES.nullNode();
+            } else if (declared == boolean.class) {
+                return NODES.booleanNode(false);
+            } else if (Collection.class.isAssignableFrom(declared)) {
+                return NODES.arrayNode();
+            } else if (Map.class.isAssignableFrom(declared)) {
+                return NODES.objectNode();
+            }
+            require(inclusion == JsonInclude.Include.NON_DEFAULT, "is missing");
+            return declared == String.class ? NODES.textNode("") : NODES.numberNode(0);
+        }
+    }
+}
