@@ -1,6 +1,7 @@
 package io.scrimplb.app.core.peers;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
 import java.util.function.Function;
@@ -14,6 +15,16 @@ import java.util.function.Function;
 public record Codec<M>(Function<M, String> encoder, Decoder<M> decoder) {
     /** For messages that are plain text. */
     public static final Codec<String> TEXT = new Codec<>(text -> text, text -> text);
+
+    /** For messages that are records, or records that implement one sealed interface. */
+    public static <M> Codec<M> of(Class<M> type) {
+        return of(JsonBinding.STANDARD, type);
+    }
+
+    /** As {@link #of(Class)}, for messages that contain types which need a conversion. */
+    public static <M> Codec<M> of(JsonBinding binding, Class<M> type) {
+        return json(message -> binding.toTree(message, type), json -> binding.fromTree(json, type));
+    }
 
     /** For messages that are JSON. Any exception of the reader means that a message is not valid. */
     public static <M> Codec<M> json(Function<M, JsonNode> writer, Function<JsonNode, M> reader) {
