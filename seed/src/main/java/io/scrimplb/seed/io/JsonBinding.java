@@ -8,6 +8,10 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
@@ -55,7 +59,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A record checks its own limits by throwing {@link IllegalArgumentException} from its constructor. The size of a document is limited by
  * the {@link JsonTrees} that parses it.
  *
- * <p>Three of Jackson's annotations are honoured on components: {@link JsonProperty} for another name, {@link JsonUnwrapped}, and {@link
+ * <p>Three of Jackson's annotations are honoured on components: {@link JsonProperty} for another name or to require a collection, {@link JsonUnwrapped}, and {@link
  * JsonInclude} with {@code ALWAYS} (writes null) or {@code NON_DEFAULT} (leaves out zero, false, and an empty string or collection, and reads
  * an absent field as that). Jackson's own {@code ObjectMapper} is not used because it takes 8 MB of memory, and jackson-jr reads neither {@code
  * Optional} nor sealed types and accepts a document in which required fields are missing.
@@ -66,6 +70,11 @@ public final class JsonBinding {
             .with(Instant.class, String.class, Instant::toString, Instant::parse)
             .with(Duration.class, Long.class, Duration::toMillis, Duration::ofMillis)
             .with(byte[].class, String.class, Base64.getEncoder()::encodeToString, Base64.getDecoder()::decode);
+
+    /** On a list or set: elements that cannot be read are left out, instead of refusing the whole document. */
+    @Retention(RetentionPolicy.RUNTIME)
+    @Target(ElementType.FIELD)
+    public @interface SkipInvalid {}
 
     private static final String TYPE_FIELD = "type";
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
@@ -208,7 +217,7 @@ public final class JsonBinding {
             require(declared.isInstance(json), "has the wrong type");
             return json;
         } else if (Collection.class.isAssignableFrom(declared)) {
-            return readCollection(json, type);
+            return readCollection(json, type, false);
         } else if (Map.class.isAssignableFrom(declared)) {
             return readMap(json, type);
         } else if (declared.isRecord()) {
@@ -223,14 +232,16 @@ public final class JsonBinding {
         return readScalar(json, declared);
     }
 
-    private Collection<Object> readCollection(JsonNode json, Type type) {
+    private Collection<Object> readCollection(JsonNode json, Type type, boolean skipInvalid) {
         require(json.isArray(), "must be a list");
         List<Object> elements = new ArrayList<>(json.size());
         for (JsonNode element : json) {
             try {
                 elements.add(read(element, argument(type, 0)));
             } catch (JsonBindingException e) {
-                throw e.withParent("[" + elements.size() + "]");
+                if (!skipInvalid) {
+                    throw e.withParent("[" + elements.size() + "]");
+                }
             }
         }
         Class<?> declared = rawClass(type);
@@ -273,8 +284,13 @@ public final class JsonBinding {
     private @Nullable Object readField(JsonNode object, Property property) {
         try {
             if (object.hasNonNull(property.name())) {
-                return read(object.get(property.name()), property.type());
+                JsonNode json = object.get(property.name());
+                return property.field().isAnnotationPresent(SkipInvalid.class)
+                        ? readCollection(json, property.type(), true)
+                        : read(json, property.type());
             }
+            JsonProperty declared = property.field().getAnnotation(JsonProperty.class);
+            require(declared == null || !declared.required(), "is missing");
             return property.nullable() ? null : read(property.whenAbsent(), property.type());
         } catch (JsonBindingException e) {
             throw e.withParent(property.name());
@@ -410,7 +426,7 @@ public final class JsonBinding {
             JsonProperty renamed = field.getAnnotation(JsonProperty.class);
             JsonInclude include = field.getAnnotation(JsonInclude.class);
             return new Property(
-                    renamed == null ? kebabCase(field.getName()) : renamed.value(),
+                    renamed == null || renamed.value().isEmpty() ? kebabCase(field.getName()) : renamed.value(),
                     field.getGenericType(),
                     field,
                     include == null ? JsonInclude.Include.NON_NULL : include.value(),

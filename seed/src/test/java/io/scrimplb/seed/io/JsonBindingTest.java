@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.scrimplb.seed.io.JsonBinding.SkipInvalid;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -57,6 +58,9 @@ class JsonBindingTest {
             @JsonUnwrapped MovedTo move) {}
 
     private record Link(URI target, Optional<Double> seconds) {}
+
+    private record Moves(
+            @JsonProperty(required = true) @SkipInvalid List<MovedTo> moves) {}
 
     private static String json(String text) {
         return text.replace('\'', '"');
@@ -111,6 +115,13 @@ class JsonBindingTest {
         assertThat(binding.fromText(text, Link.class)).isEqualTo(new Link(URI.create("/a"), Optional.empty()));
         assertThatThrownBy(() -> binding.fromText(json("{'target':'a secret'}"), Link.class))
                 .hasMessage("target: is not valid");
+    }
+
+    @Test
+    void aListCanSkipInvalidElementsAndCanBeRequired() {
+        assertThat(STANDARD.fromText(json("{'moves':[{'listen-port':0},7,{'listen-port':80}]}"), Moves.class))
+                .isEqualTo(new Moves(List.of(new MovedTo(80))));
+        assertThatThrownBy(() -> STANDARD.fromText("{}", Moves.class)).hasMessage("moves: is missing");
     }
 
     @ParameterizedTest
