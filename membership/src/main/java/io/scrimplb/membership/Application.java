@@ -1,6 +1,8 @@
 package io.scrimplb.membership;
 
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +47,8 @@ public record Application(
     /** Stands for the domains of a {@linkplain #closed closed} application that cannot be read. RFC 6761 reserves this name. */
     public static final String UNKNOWN_DOMAIN = "unknown.invalid";
 
+    private static final int DEFAULT_WEIGHT = 100;
+
     /** The names of endpoints that are {@linkplain #closed closed} begin with this. */
     private static final String CLOSED = "[closed]";
 
@@ -80,6 +84,22 @@ public record Application(
             int weight,
             ApplicationOptions options) {
         this(name, domains, paths, listenPort, applicationPort, protocol, version, weight, options, null);
+    }
+
+    /** Returns an HTTP application for all hosts and paths, with the default weight and without a port. */
+    public static Application named(String name) {
+        return new Application(
+                name,
+                List.of(),
+                List.of("/"),
+                null,
+                NO_PORT,
+                ApplicationProtocol.HTTP,
+                null,
+                DEFAULT_WEIGHT,
+                ApplicationOptions.NONE,
+                null,
+                null);
     }
 
     /** Whether it listens somewhere. */
@@ -118,6 +138,14 @@ public record Application(
         return endpoint != null && endpoint.name().startsWith(CLOSED);
     }
 
+    /** Whether clients reach both applications in the same way: at the same port, domains and paths, and with the same protocol. */
+    public boolean hasRoutesOf(Application other) {
+        return Objects.equals(listenPort, other.listenPort)
+                && protocol == other.protocol
+                && Set.copyOf(domains).equals(Set.copyOf(other.domains))
+                && Set.copyOf(paths).equals(Set.copyOf(other.paths));
+    }
+
     /** Its own address; null for that of the backend. */
     public @Nullable String host() {
         return endpoint == null ? null : endpoint.host();
@@ -144,7 +172,157 @@ public record Application(
         return slash < 0 ? identity : identity.substring(0, slash);
     }
 
-    /** The same at another place. */
+    public Application withName(String name) {
+        return new Application(
+                name,
+                domains,
+                paths,
+                listenPort,
+                applicationPort,
+                protocol,
+                version,
+                weight,
+                options,
+                branch,
+                endpoint);
+    }
+
+    public Application withDomains(List<String> domains) {
+        return new Application(
+                name,
+                domains,
+                paths,
+                listenPort,
+                applicationPort,
+                protocol,
+                version,
+                weight,
+                options,
+                branch,
+                endpoint);
+    }
+
+    public Application withPaths(List<String> paths) {
+        return new Application(
+                name,
+                domains,
+                paths,
+                listenPort,
+                applicationPort,
+                protocol,
+                version,
+                weight,
+                options,
+                branch,
+                endpoint);
+    }
+
+    public Application withListenPort(@Nullable Integer listenPort) {
+        return new Application(
+                name,
+                domains,
+                paths,
+                listenPort,
+                applicationPort,
+                protocol,
+                version,
+                weight,
+                options,
+                branch,
+                endpoint);
+    }
+
+    public Application withPort(int applicationPort) {
+        return new Application(
+                name,
+                domains,
+                paths,
+                listenPort,
+                applicationPort,
+                protocol,
+                version,
+                weight,
+                options,
+                branch,
+                endpoint);
+    }
+
+    public Application withProtocol(ApplicationProtocol protocol) {
+        return new Application(
+                name,
+                domains,
+                paths,
+                listenPort,
+                applicationPort,
+                protocol,
+                version,
+                weight,
+                options,
+                branch,
+                endpoint);
+    }
+
+    public Application withVersion(@Nullable String version) {
+        return new Application(
+                name,
+                domains,
+                paths,
+                listenPort,
+                applicationPort,
+                protocol,
+                version,
+                weight,
+                options,
+                branch,
+                endpoint);
+    }
+
+    public Application withWeight(int weight) {
+        return new Application(
+                name,
+                domains,
+                paths,
+                listenPort,
+                applicationPort,
+                protocol,
+                version,
+                weight,
+                options,
+                branch,
+                endpoint);
+    }
+
+    public Application withOptions(ApplicationOptions options) {
+        return new Application(
+                name,
+                domains,
+                paths,
+                listenPort,
+                applicationPort,
+                protocol,
+                version,
+                weight,
+                options,
+                branch,
+                endpoint);
+    }
+
+    public Application withBranch(@Nullable Branch branch) {
+        return new Application(
+                name,
+                domains,
+                paths,
+                listenPort,
+                applicationPort,
+                protocol,
+                version,
+                weight,
+                options,
+                branch,
+                endpoint);
+    }
+
+    /** Returns a copy with another port and endpoint. */
     public Application at(int port, @Nullable NamedEndpoint other) {
         return new Application(
                 name, domains, paths, listenPort, port, protocol, version, weight, options, branch, other);

@@ -55,8 +55,28 @@ public record ApplicationOptions(
         this(backendTls, proxyProtocol, hsts, null);
     }
 
-    public ApplicationOptions withContent(Content served) {
-        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, served);
+    public ApplicationOptions withBackendTls(@Nullable BackendTls backendTls) {
+        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content);
+    }
+
+    public ApplicationOptions withProxyProtocol(@Nullable ProxyProtocol proxyProtocol) {
+        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content);
+    }
+
+    public ApplicationOptions withHsts(@Nullable Hsts hsts) {
+        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content);
+    }
+
+    public ApplicationOptions withSettings(@Nullable String settings) {
+        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content);
+    }
+
+    public ApplicationOptions withCompatibleWith(List<String> compatibleWith) {
+        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content);
+    }
+
+    public ApplicationOptions withContent(@Nullable Content content) {
+        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content);
     }
 
     /**

@@ -126,24 +126,8 @@ public final class OwnAnnouncement {
 
     private static Application withoutPages(Application application) {
         ApplicationOptions options = application.options();
-        return new Application(
-                application.name(),
-                application.domains(),
-                application.paths(),
-                application.listenPort(),
-                application.applicationPort(),
-                application.protocol(),
-                application.version(),
-                application.weight(),
-                new ApplicationOptions(
-                        options.backendTls(),
-                        options.proxyProtocol(),
-                        options.hsts(),
-                        SettingsSize.withoutPages(Objects.requireNonNull(options.settings())),
-                        options.compatibleWith(),
-                        options.content()),
-                application.branch(),
-                application.endpoint());
+        return application.withOptions(
+                options.withSettings(SettingsSize.withoutPages(Objects.requireNonNull(options.settings()))));
     }
 
     public Announcement current() {

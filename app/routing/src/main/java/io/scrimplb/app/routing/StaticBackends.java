@@ -1,13 +1,12 @@
 package io.scrimplb.app.routing;
 
-import io.scrimplb.app.core.config.LocalTarget;
-import io.scrimplb.app.core.config.StaticBackendConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.schema.HostPort;
-import io.scrimplb.app.routing.registry.StaticApplication;
+import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -56,22 +55,22 @@ public final class StaticBackends implements AutoCloseable {
     }
 
     private final Lookup lookup;
-    private final Consumer<List<StaticApplication>> changed;
+    private final Consumer<List<StaticBackend>> changed;
     private final Worker worker = Worker.named("static-names");
     private boolean repeating;
     /** Changed only by the worker. */
     private final Set<String> failing = ConcurrentHashMap.newKeySet();
 
-    private List<StaticBackendConfig> configured = List.of();
+    private List<ApplicationDefinition> configured = List.of();
     private Map<String, List<InetAddress>> known = Map.of();
 
     /** One for each of {@link #configured}. */
-    private List<StaticApplication> made = List.of();
+    private List<StaticBackend> made = List.of();
 
     private Set<String> names = Set.of();
 
     /** @param changed gets all applications when an address changed; must return at once */
-    public StaticBackends(Lookup lookup, Consumer<List<StaticApplication>> changed) {
+    public StaticBackends(Lookup lookup, Consumer<List<StaticBackend>> changed) {
         this.lookup = lookup;
         this.changed = changed;
     }
@@ -82,7 +81,7 @@ public final class StaticBackends implements AutoCloseable {
      * @param latest gives the applications to use
      * @return the applications; a name that was not found stays unresolved, and the registry reports it
      */
-    public List<StaticApplication> use(Supplier<List<StaticBackendConfig>> latest) {
+    public List<StaticBackend> use(Supplier<List<ApplicationDefinition>> latest) {
         configure(latest);
         if (!names().isEmpty()) {
             awaitLookup();
@@ -91,7 +90,7 @@ public final class StaticBackends implements AutoCloseable {
     }
 
     /** As {@link #use}, but never blocks. Passes the applications on when name servers have answered. */
-    public void useSoon(Supplier<List<StaticBackendConfig>> latest) {
+    public void useSoon(Supplier<List<ApplicationDefinition>> latest) {
         configure(latest);
         if (names().isEmpty()) {
             passOn();
@@ -102,10 +101,10 @@ public final class StaticBackends implements AutoCloseable {
     }
 
     /** Asks under the lock, so that of two changes at the same time none is lost. */
-    private synchronized void configure(Supplier<List<StaticBackendConfig>> latest) {
+    private synchronized void configure(Supplier<List<ApplicationDefinition>> latest) {
 
-        List<StaticBackendConfig> next = List.copyOf(latest.get());
-        Difference<StaticBackendConfig> changed = Difference.by(StaticBackendConfig::name, configured, next);
+        List<ApplicationDefinition> next = List.copyOf(latest.get());
+        Difference<ApplicationDefinition> changed = Difference.by(ApplicationDefinition::name, configured, next);
         if (!hostNames(changed.removed()).isEmpty()
                 || !hostNames(changed.added()).isEmpty()) {
             names = hostNames(next);
@@ -118,7 +117,7 @@ public final class StaticBackends implements AutoCloseable {
         }
     }
 
-    private synchronized List<StaticApplication> passOn() {
+    private synchronized List<StaticBackend> passOn() {
         changed.accept(made);
         return made;
     }
@@ -199,7 +198,7 @@ public final class StaticBackends implements AutoCloseable {
         return names;
     }
 
-    private static Set<String> hostNames(List<StaticBackendConfig> backends) {
+    private static Set<String> hostNames(List<ApplicationDefinition> backends) {
         return backends.stream()
                 .flatMap(backend -> backend.addresses().stream())
                 .map(HostPort::host)
@@ -208,54 +207,44 @@ public final class StaticBackends implements AutoCloseable {
     }
 
     /** The applications that other configurations would give. Changes nothing, and asks no name server: a new name gets an address for examples. */
-    public synchronized List<StaticApplication> preview(List<StaticBackendConfig> backends) {
+    public synchronized List<StaticBackend> preview(List<ApplicationDefinition> backends) {
         return applications(backends, one -> {
-            StaticApplication real = application(one);
-            return one.local().isPresent() || isUnresolved(real) ? application(one.at(EXAMPLE)) : real;
+            StaticBackend real = application(one);
+            return one.local().isPresent() || isUnresolved(real)
+                    ? application(one.withAddresses(List.of(EXAMPLE)))
+                    : real;
         });
     }
 
-    private static boolean isUnresolved(StaticApplication application) {
+    private static boolean isUnresolved(StaticBackend application) {
         return application.addresses().stream().anyMatch(InetSocketAddress::isUnresolved);
     }
 
     /** Makes only those applications that are not there yet. That is quick if the backends are sorted by name. */
-    private List<StaticApplication> applications(
-            List<StaticBackendConfig> backends, Function<StaticBackendConfig, StaticApplication> maker) {
-        List<StaticApplication> applications = new ArrayList<>(backends.size());
+    private List<StaticBackend> applications(
+            List<ApplicationDefinition> backends, Function<ApplicationDefinition, StaticBackend> maker) {
+        List<StaticBackend> applications = new ArrayList<>(backends.size());
         int at = 0;
-        for (StaticBackendConfig backend : backends) {
+        for (ApplicationDefinition backend : backends) {
             while (at < made.size()
                     && !Objects.equals(configured.get(at), backend)
                     && configured.get(at).name().compareTo(backend.name()) <= 0) {
                 at++;
             }
-            StaticApplication same =
+            StaticBackend same =
                     at < made.size() && Objects.equals(configured.get(at), backend) ? made.get(at++) : null;
             applications.add(same != null && (names.isEmpty() || !isUnresolved(same)) ? same : maker.apply(backend));
         }
         return List.copyOf(applications);
     }
 
-    private StaticApplication application(StaticBackendConfig backend) {
+    private StaticBackend application(ApplicationDefinition backend) {
         // A set, because two names may have the same address.
         Set<InetSocketAddress> addresses = new LinkedHashSet<>();
         for (HostPort address : backend.addresses()) {
             addresses.addAll(resolved(address));
         }
-        return new StaticApplication(
-                backend.name(),
-                List.copyOf(addresses),
-                backend.listenPort().orElse(null),
-                backend.protocol(),
-                backend.domains(),
-                backend.paths(),
-                backend.version().orElse(null),
-                backend.weight(),
-                backend.local()
-                        .map(LocalTarget::content)
-                        .map(backend.options()::withContent)
-                        .orElse(backend.options()));
+        return new StaticBackend(backend.application(), List.copyOf(addresses));
     }
 
     private List<InetSocketAddress> resolved(HostPort address) {

@@ -2,11 +2,10 @@ package io.scrimplb.app.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.StaticBackendConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.model.schema.HostPort;
-import io.scrimplb.app.routing.registry.StaticApplication;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.app.routing.registry.StaticBackend;
+import io.scrimplb.membership.Application;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -15,7 +14,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
@@ -24,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /** Host names of static applications while DNS answers change. */
 class StaticBackendsTest {
     private final Map<String, List<String>> dns = new ConcurrentHashMap<>();
-    private final List<List<StaticApplication>> changes = new ArrayList<>();
+    private final List<List<StaticBackend>> changes = new ArrayList<>();
     private final StaticBackends backends = new StaticBackends(this::lookUp, changes::add);
 
     private InetAddress[] lookUp(String name) throws UnknownHostException {
@@ -46,18 +44,11 @@ class StaticBackendsTest {
         return backends.use(() -> shop(hosts)).get(0).addresses();
     }
 
-    private static List<StaticBackendConfig> shop(String... hosts) {
-        return List.of(new StaticBackendConfig(
-                "shop",
-                Arrays.stream(hosts).map(host -> new HostPort(host, 8080)).toList(),
-                Optional.empty(),
-                ApplicationProtocol.HTTP,
-                List.of(),
-                List.of("/"),
-                Optional.empty(),
-                1,
-                ApplicationOptions.NONE,
-                Optional.empty()));
+    private static List<ApplicationDefinition> shop(String... hosts) {
+        return List.of(ApplicationDefinition.of(Application.named("shop").withWeight(1))
+                .withAddresses(Arrays.stream(hosts)
+                        .map(host -> new HostPort(host, 8080))
+                        .toList()));
     }
 
     private List<InetSocketAddress> last() {

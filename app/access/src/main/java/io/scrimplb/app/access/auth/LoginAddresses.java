@@ -1,10 +1,9 @@
 package io.scrimplb.app.access.auth;
 
-import io.scrimplb.app.core.config.StaticBackendConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.routing.StaticBackends;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
@@ -50,17 +49,8 @@ final class LoginAddresses implements AutoCloseable {
             changed.run();
         });
         var address = new HostPort(host, url.getPort() >= 0 ? url.getPort() : https ? 443 : 80);
-        lookups.useSoon(() -> List.of(new StaticBackendConfig(
-                name,
-                List.of(address),
-                Optional.empty(),
-                ApplicationProtocol.HTTP,
-                List.of(),
-                List.of(),
-                Optional.empty(),
-                WEIGHT,
-                ApplicationOptions.NONE,
-                Optional.empty())));
+        lookups.useSoon(
+                () -> List.of(ApplicationDefinition.of(Application.named(name)).withAddresses(List.of(address))));
     }
 
     UpstreamSpec upstream() {

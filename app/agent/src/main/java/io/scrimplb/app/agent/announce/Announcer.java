@@ -1,6 +1,5 @@
 package io.scrimplb.app.agent.announce;
 
-import io.scrimplb.app.core.config.ApplicationConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Problem;
@@ -162,13 +161,14 @@ public final class Announcer implements Feature, MembershipEvents {
     public void leaveToBackends(List<Application> theirs) {
         if (offered.leaveOut(own -> theirs.stream()
                 .anyMatch(other -> other.name().equals(own.name())
-                        && (other.identity().equals(own.toApplication().identity()) || mayBeTheSame(own, other))))) {
+                        && (other.identity().equals(own.application().identity())
+                                || mayBeTheSame(own.application(), other))))) {
             announce();
         }
     }
 
     /** The name alone is not enough: any container can have it, and the routes of this one would fall to another application. */
-    private boolean mayBeTheSame(ApplicationConfig own, Application other) {
+    private boolean mayBeTheSame(Application own, Application other) {
         return Set.copyOf(own.domains()).equals(Set.copyOf(other.domains()))
                 && Set.copyOf(own.paths()).equals(Set.copyOf(other.paths()))
                 && (other.isStopped()

@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.core.config.AllowedDirs;
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationFlag;
 import io.scrimplb.app.core.config.DockerConfig;
 import io.scrimplb.app.core.config.LocalTarget;
@@ -89,7 +89,7 @@ public final class ApplicationChanges implements MembershipEvents {
      * @throws IllegalArgumentException if it is invalid
      */
     public synchronized Effects effectsOfAdding(ApplicationFlag flag) throws RefusedException {
-        ApplicationConfig config = flag.toConfig();
+        ApplicationDefinition config = flag.toConfig();
         Optional<String> fault = config.local().flatMap(this::fault);
         if (fault.isPresent()) {
             throw new RefusedException(fault.get());
@@ -172,7 +172,7 @@ public final class ApplicationChanges implements MembershipEvents {
     private Placement ask(Inquiry.Question question, ApplicationFlag flag) throws RefusedException {
         // The load balancer looks only at the routes, and at a port that may be its own. A directory has no port yet,
         // and a host name no address.
-        Application wanted = flag.toConfig().toApplication();
+        Application wanted = flag.toConfig().application();
         Application application =
                 wanted.endpoint() == null && Objects.equals(wanted.listenPort(), wanted.applicationPort())
                         ? wanted

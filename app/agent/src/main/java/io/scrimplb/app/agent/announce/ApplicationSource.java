@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.agent.deploy.Service;
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -14,13 +14,13 @@ public interface ApplicationSource extends AutoCloseable {
      * All that a source has now. An application that it had before and lacks now was removed on purpose. So a source that cannot be
      * read keeps its last applications, and adds a problem.
      *
-     * @param applications {@linkplain ApplicationConfig#closed closed} ones stand for definitions that cannot be used
+     * @param applications {@linkplain ApplicationDefinition#closed closed} ones stand for definitions that cannot be used
      * @param problems one line each
      * @param warnings the same for what keeps no application from working as it is written
      * @param outdated the applications that go on as they were before a problem, by its line
      */
     record Contents(
-            List<ApplicationConfig> applications,
+            List<ApplicationDefinition> applications,
             List<String> problems,
             List<String> warnings,
             Map<String, List<String>> outdated) {
@@ -33,7 +33,7 @@ public interface ApplicationSource extends AutoCloseable {
             outdated = Map.copyOf(outdated);
         }
 
-        public Contents(List<ApplicationConfig> applications, List<String> problems) {
+        public Contents(List<ApplicationDefinition> applications, List<String> problems) {
             this(applications, problems, List.of(), Map.of());
         }
     }

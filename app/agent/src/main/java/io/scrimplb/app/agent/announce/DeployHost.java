@@ -4,7 +4,7 @@ import io.scrimplb.app.agent.deploy.ApplicationHost;
 import io.scrimplb.app.agent.deploy.Overlay;
 import io.scrimplb.app.agent.deploy.Service;
 import io.scrimplb.app.agent.deploy.SystemdUnit;
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.routing.condition.ConditionReports;
 import io.scrimplb.app.routing.condition.FleetUsage;
@@ -26,7 +26,7 @@ record DeployHost(
         OfferedApplications offered, Announcer announcer, ApplicationAddresses addresses, LocalApplications local)
         implements ApplicationHost, Service.Finder {
     @Override
-    public Map<String, List<ApplicationConfig>> defined() {
+    public Map<String, List<ApplicationDefinition>> defined() {
         return offered.defined();
     }
 
@@ -53,7 +53,7 @@ record DeployHost(
     }
 
     @Override
-    public Optional<Application> resolved(ApplicationConfig endpoint) {
+    public Optional<Application> resolved(ApplicationDefinition endpoint) {
         return offered.resolved(endpoint);
     }
 

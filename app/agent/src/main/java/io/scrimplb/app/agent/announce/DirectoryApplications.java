@@ -1,6 +1,6 @@
 package io.scrimplb.app.agent.announce;
 
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.ApplicationDirectoryWatcher;
 import io.scrimplb.app.core.process.Worker;
@@ -29,11 +29,11 @@ final class DirectoryApplications implements ApplicationSource {
 
     /** An application that the directory no longer has. */
     private static final class Vanished {
-        final List<ApplicationConfig> endpoints;
+        final List<ApplicationDefinition> endpoints;
         final List<ConfigProblem> errorsBefore;
         boolean waited;
 
-        Vanished(List<ApplicationConfig> endpoints, List<ConfigProblem> errorsBefore) {
+        Vanished(List<ApplicationDefinition> endpoints, List<ConfigProblem> errorsBefore) {
             this.endpoints = endpoints;
             this.errorsBefore = errorsBefore;
         }
@@ -78,9 +78,9 @@ final class DirectoryApplications implements ApplicationSource {
     }
 
     synchronized void read(ApplicationDirectory.Reading reading, Consumer<Contents> consumer) {
-        Map<String, List<ApplicationConfig>> missing = last.applications().stream()
-                .collect(Collectors.groupingBy(ApplicationConfig::name, HashMap::new, Collectors.toList()));
-        for (ApplicationConfig present : reading.applications()) {
+        Map<String, List<ApplicationDefinition>> missing = last.applications().stream()
+                .collect(Collectors.groupingBy(ApplicationDefinition::name, HashMap::new, Collectors.toList()));
+        for (ApplicationDefinition present : reading.applications()) {
             missing.remove(present.name());
             vanished.remove(present.name());
         }
@@ -100,7 +100,7 @@ final class DirectoryApplications implements ApplicationSource {
 
     private void handOver(Consumer<Contents> consumer) {
         vanished.values().removeIf(one -> one.waited && one.errorsBefore.containsAll(last.errors()));
-        List<ApplicationConfig> applications = new ArrayList<>(last.applications());
+        List<ApplicationDefinition> applications = new ArrayList<>(last.applications());
         applications.addAll(last.closed());
         Map<String, String> lines = byFile(last.problems());
         Set<String> problems = new TreeSet<>(lines.values());

@@ -1,13 +1,13 @@
 package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.agent.deploy.Overlay;
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationTarget;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.routing.local.LocalApplications;
-import io.scrimplb.app.routing.registry.OwnApplication;
+import io.scrimplb.app.routing.registry.LocalUpstream;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.NamedEndpoint;
@@ -27,6 +27,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +45,7 @@ final class OfferedApplications {
     private final HostLookups hosts;
     private @Nullable String advertiseAddress;
     private final Problems problems = new Problems();
-    private Predicate<ApplicationConfig> leftToBackend = application -> false;
+    private Predicate<ApplicationDefinition> leftToBackend = application -> false;
 
     private Predicate<String> isFlag = application -> false;
     /** The name of the source of each application, also of those that are left out. */
@@ -54,7 +55,7 @@ final class OfferedApplications {
     private Runnable definitionsChanged = () -> {};
 
     /** The endpoints of each application before the overlay, by name. */
-    private volatile Map<String, List<ApplicationConfig>> defined = Map.of();
+    private volatile Map<String, List<ApplicationDefinition>> defined = Map.of();
 
     /** The announced and the hidden endpoints, by {@link #place}. */
     private volatile Map<String, Application> endpoints = Map.of();
@@ -106,7 +107,7 @@ final class OfferedApplications {
      *
      * @return whether the announcement has changed
      */
-    synchronized boolean leaveOut(Predicate<ApplicationConfig> offered) {
+    synchronized boolean leaveOut(Predicate<ApplicationDefinition> offered) {
         leftToBackend = offered;
         return merge();
     }
@@ -134,7 +135,7 @@ final class OfferedApplications {
         definitionsChanged = listener;
     }
 
-    Map<String, List<ApplicationConfig>> defined() {
+    Map<String, List<ApplicationDefinition>> defined() {
         return defined;
     }
 
@@ -144,11 +145,11 @@ final class OfferedApplications {
     }
 
     /** The one of them that is at the same place as this endpoint. */
-    Optional<Application> resolved(ApplicationConfig endpoint) {
+    Optional<Application> resolved(ApplicationDefinition endpoint) {
         return Optional.ofNullable(endpoints.get(place(endpoint)));
     }
 
-    private static String place(ApplicationConfig endpoint) {
+    private static String place(ApplicationDefinition endpoint) {
         return Application.identity(endpoint.name(), ApplicationTarget.of(endpoint));
     }
 
@@ -175,13 +176,13 @@ final class OfferedApplications {
      *
      * @param skipped gets the definitions that cannot be used
      */
-    private Map<String, List<ApplicationConfig>> read(
-            List<Problem> found, List<Problem> warnings, List<ApplicationConfig> skipped) {
-        List<ApplicationConfig> all = new ArrayList<>();
+    private Map<String, List<ApplicationDefinition>> read(
+            List<Problem> found, List<Problem> warnings, List<ApplicationDefinition> skipped) {
+        List<ApplicationDefinition> all = new ArrayList<>();
         origins = new HashMap<>();
         sources.getOrDefault(Subject.APPLICATION_FILE, ApplicationSource.Contents.EMPTY).applications().stream()
-                .filter(application -> !application.toApplication().isClosed())
-                .map(ApplicationConfig::name)
+                .filter(definition -> !definition.application().isClosed())
+                .map(ApplicationDefinition::name)
                 .filter(isFlag)
                 .forEach(name -> origins.put(name, Subject.APPLICATION_FILE));
         sources.forEach((name, present) -> {
@@ -194,8 +195,8 @@ final class OfferedApplications {
                                         application -> found.add(new Problem(new Subject(name, application), problem)));
             }
             present.warnings().forEach(warning -> warnings.add(new Problem(name, warning)));
-            for (ApplicationConfig application : present.applications()) {
-                if (application.toApplication().isClosed()) {
+            for (ApplicationDefinition application : present.applications()) {
+                if (application.application().isClosed()) {
                     skipped.add(application);
                     continue;
                 }
@@ -217,9 +218,9 @@ final class OfferedApplications {
                 }
             }
         });
-        Map<String, List<ApplicationConfig>> definitions = all.stream()
+        Map<String, List<ApplicationDefinition>> definitions = all.stream()
                 .collect(Collectors.groupingBy(
-                        ApplicationConfig::name, LinkedHashMap::new, Collectors.toCollection(ArrayList::new)));
+                        ApplicationDefinition::name, LinkedHashMap::new, Collectors.toCollection(ArrayList::new)));
         definitions.forEach((name, endpoints) -> {
             if (endpoints.stream().anyMatch(leftToBackend)) {
                 // The backend knows only the target of the definition, where nothing may run any more.
@@ -251,31 +252,35 @@ final class OfferedApplications {
     private synchronized boolean merge() {
         List<Problem> found = new ArrayList<>();
         List<Problem> warnings = new ArrayList<>();
-        List<ApplicationConfig> skipped = new ArrayList<>();
-        Map<String, List<ApplicationConfig>> definitions = read(found, warnings, skipped);
+        List<ApplicationDefinition> skipped = new ArrayList<>();
+        Map<String, List<ApplicationDefinition>> definitions = read(found, warnings, skipped);
         Overlay.Result wanted = overlay.apply(definitions);
-        List<ApplicationConfig> all = new ArrayList<>(wanted.announced());
+        List<ApplicationDefinition> all = new ArrayList<>(wanted.announced());
         all.addAll(wanted.hidden());
 
         Set<LocalApplications.Served> targets = new HashSet<>();
         all.forEach(one -> served(one).ifPresent(targets::add));
         Map<LocalApplications.Served, Integer> ports = local.serve(targets);
         hosts.follow(all.stream()
-                .flatMap(one -> one.endpoint().map(NamedEndpoint::host).stream())
+                .flatMap(
+                        definition -> Stream.ofNullable(definition.application().host()))
                 .collect(Collectors.toSet()));
         Map<String, Application> placed = new HashMap<>();
-        for (ApplicationConfig one : all) {
+        for (ApplicationDefinition one : all) {
             String source = origins.getOrDefault(one.name(), "");
-            if (one.local().isEmpty() && local.ports().contains(one.applicationPort())) {
+            if (one.local().isEmpty()
+                    && local.ports().contains(one.application().applicationPort())) {
                 // Its clients would get another application's files without the filters of that one.
                 skipped.add(one);
                 found.add(new Problem(
                         source,
                         "application " + one.name() + " is skipped: this process serves a directory or socket at port "
-                                + one.applicationPort() + "; correct application-port"));
+                                + one.application().applicationPort() + "; correct application-port"));
             } else {
-                Application application =
-                        one.toApplication(served(one).map(ports::get).orElse(one.applicationPort()));
+                Application application = served(one)
+                        .map(ports::get)
+                        .map(one.application()::withPort)
+                        .orElse(one.application());
                 placed.putIfAbsent(
                         place(one),
                         resolved(
@@ -298,7 +303,7 @@ final class OfferedApplications {
         boolean changed = !placed.equals(endpoints);
         endpoints = placed;
         List<Application> nextClosed = IntStream.range(0, skipped.size())
-                .mapToObj(i -> skipped.get(i).toApplication().closed(i))
+                .mapToObj(i -> skipped.get(i).application().closed(i))
                 .toList();
         if (!applications.equals(current.applications()) || !nextClosed.equals(closed)) {
             changed = true;
@@ -313,7 +318,7 @@ final class OfferedApplications {
         return changed;
     }
 
-    private static Optional<LocalApplications.Served> served(ApplicationConfig application) {
+    private static Optional<LocalApplications.Served> served(ApplicationDefinition application) {
         return application.local().map(target -> new LocalApplications.Served(application.name(), target));
     }
 
@@ -330,7 +335,7 @@ final class OfferedApplications {
                     + (address.isPresent() ? ", so its last address is used" : "")
                     + "; correct address, or the name server");
         }
-        Optional<String> reserved = address.flatMap(OwnApplication::reserved);
+        Optional<String> reserved = address.flatMap(LocalUpstream::reserved);
         reserved.ifPresent(why -> problem.accept("its address " + why + "; correct address"));
         return address.isEmpty() || reserved.isPresent()
                 ? application.at(Application.NO_PORT, endpoint.at(null, null))

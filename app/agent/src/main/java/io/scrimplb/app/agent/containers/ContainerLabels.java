@@ -1,8 +1,8 @@
 package io.scrimplb.app.agent.containers;
 
 import io.scrimplb.app.agent.containers.engine.Container;
-import io.scrimplb.app.core.config.ApplicationConfig;
 import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationLabels;
 import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.core.config.ConfigException;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 record ContainerLabels(
         List<Labelled> applications,
         List<String> problems,
-        List<ApplicationConfig> closed,
+        List<ApplicationDefinition> closed,
         String service,
         boolean joins) {
     /**
@@ -41,13 +41,13 @@ record ContainerLabels(
      * @param replaced the same for the time in which its last container is replaced
      * @param settings those of {@code config}, as a load balancer without defaults would read them
      */
-    record Labelled(ApplicationConfig config, ApplicationConfig replaced, ApplicationSettings settings) {
-        Labelled(ApplicationConfig config, ApplicationConfig replaced) {
+    record Labelled(ApplicationDefinition config, ApplicationDefinition replaced, ApplicationSettings settings) {
+        Labelled(ApplicationDefinition config, ApplicationDefinition replaced) {
             this(
                     config,
                     replaced,
                     ApplicationDefaults.BUILT_IN
-                            .of("", config.options().settings(), refusal -> {})
+                            .of("", config.application().options().settings(), refusal -> {})
                             .orElseThrow());
         }
     }
@@ -103,7 +103,7 @@ record ContainerLabels(
         }
         Map<String, Map<String, String>> wanted = translated ? foreign.applications() : Map.of("", Map.of());
         List<Labelled> applications = new ArrayList<>();
-        List<ApplicationConfig> closed = new ArrayList<>();
+        List<ApplicationDefinition> closed = new ArrayList<>();
         wanted.forEach((part, theirs) -> {
             Map<String, String> labels = new HashMap<>(theirs);
             if (has(own, PORT)) {
@@ -171,7 +171,7 @@ record ContainerLabels(
             labels.putIfAbsent("always-reuse", "false");
         }
         // First, because a misspelt label also looks like a missing one.
-        ApplicationConfig config = ApplicationLabels.read(container.name(), labels);
+        ApplicationDefinition config = ApplicationLabels.read(container.name(), labels);
         if (!has(labels, ROUTES)) {
             throw missing(
                     container,

@@ -5,7 +5,7 @@ import io.scrimplb.app.agent.containers.ContainerNetworks.Way;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Container.State;
 import io.scrimplb.app.agent.containers.engine.Image;
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.core.config.DockerConfig;
 import io.scrimplb.app.model.schema.QuotedText;
@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -55,7 +56,8 @@ final class ContainerTable {
      *
      * @param containers the ids of those that belong to each application, whether they run or not. If some may sleep, only those
      */
-    record Result(List<ApplicationConfig> applications, List<String> problems, Map<String, List<String>> containers) {}
+    record Result(
+            List<ApplicationDefinition> applications, List<String> problems, Map<String, List<String>> containers) {}
 
     private static final class Entry {
         private Container container;
@@ -102,7 +104,8 @@ final class ContainerTable {
     private record Candidate(Entry entry, Labelled application) {
         /** Empty unless it can take requests. */
         Optional<Way> way() {
-            return Optional.ofNullable(entry.ways.get(application.config().applicationPort()))
+            return Optional.ofNullable(
+                            entry.ways.get(application.config().application().applicationPort()))
                     .filter(way -> entry.isUp());
         }
 
@@ -134,7 +137,7 @@ final class ContainerTable {
         private Instant lastSeen = Instant.EPOCH;
         private Instant lastReady = Instant.EPOCH;
         private List<Entry> entries = new ArrayList<>();
-        private List<ApplicationConfig> endpoints = new ArrayList<>();
+        private List<ApplicationDefinition> endpoints = new ArrayList<>();
 
         Known(Labelled latest, Instant now) {
             this.latest = latest;
@@ -152,7 +155,10 @@ final class ContainerTable {
                     || (isProtected(application) && created.isAfter(ownerCreated));
             return !isProtected(latest)
                     || created.isAfter(ownerReady)
-                    || (protects && covers(application.config(), latest.config()));
+                    || (protects
+                            && covers(
+                                    application.config().application(),
+                                    latest.config().application()));
         }
 
         private static boolean isProtected(Labelled application) {
@@ -264,8 +270,8 @@ final class ContainerTable {
             entry.labels.applications().stream()
                     .map(one -> new Port(
                             entry.container,
-                            one.config().applicationPort(),
-                            !one.config().protocol().usesTcp()))
+                            one.config().application().applicationPort(),
+                            !one.config().application().protocol().usesTcp()))
                     .filter(port -> entry.isUp() && !entry.ways.containsKey(port.number()))
                     .forEach(ports::add);
         }
@@ -316,7 +322,7 @@ final class ContainerTable {
                                 + " gets no requests: " + why));
             }
         }
-        List<ApplicationConfig> announced = new ArrayList<>();
+        List<ApplicationDefinition> announced = new ArrayList<>();
         applications.forEach((name, known) -> admit(name, known, now, problems));
         oldestFirst.stream()
                 .filter(entry -> !entry.labels.problems().isEmpty())
@@ -376,7 +382,11 @@ final class ContainerTable {
             Labelled application = candidate.application();
             boolean sameFilters = application.settings().hasFiltersOf(inForce.settings());
             if (candidate.service().equals(serving)
-                    || (sameFilters && application.config().hasRoutesOf(inForce.config()))) {
+                    || (sameFilters
+                            && application
+                                    .config()
+                                    .application()
+                                    .hasRoutesOf(inForce.config().application()))) {
                 known.entries.add(candidate.entry());
                 // The newest first, because its settings count.
                 candidate.way().ifPresent(way -> known.endpoints.add(0, endpoint(name, candidate, way)));
@@ -394,11 +404,12 @@ final class ContainerTable {
 
     /** The owner, unless it is neither ready nor asleep, and another service can stand in for it on all its routes. */
     private static @Nullable String servingService(Known known) {
-        ApplicationConfig wanted = known.latest.config();
+        ApplicationDefinition wanted = known.latest.config();
         List<String> ready = known.candidates.stream()
                 .filter(candidate -> candidate.way().isPresent())
                 .filter(candidate -> candidate.service().equals(known.owner)
-                        || (covers(candidate.application().config(), wanted) && known.mayBeReplacedBy(candidate)))
+                        || (covers(candidate.application().config().application(), wanted.application())
+                                && known.mayBeReplacedBy(candidate)))
                 .map(Candidate::service)
                 .toList();
         return ready.isEmpty() || ready.contains(known.owner) || wanted.sleep().isPresent()
@@ -406,8 +417,8 @@ final class ContainerTable {
                 : ready.get(0);
     }
 
-    private static boolean covers(ApplicationConfig one, ApplicationConfig other) {
-        return one.listenPort().equals(other.listenPort())
+    private static boolean covers(Application one, Application other) {
+        return Objects.equals(one.listenPort(), other.listenPort())
                 && one.domains().containsAll(other.domains())
                 && one.paths().containsAll(other.paths());
     }
@@ -419,22 +430,18 @@ final class ContainerTable {
                 .reduce((older, newer) -> older.way().isPresent() && newer.way().isEmpty() ? older : newer);
     }
 
-    private static ApplicationConfig endpoint(String name, Candidate candidate, Way way) {
+    private static ApplicationDefinition endpoint(String name, Candidate candidate, Way way) {
         String host = way.plain() ? null : way.address().getAddress().getHostAddress();
         NamedEndpoint endpoint = endpoint(candidate.entry().container.name()).at(host, way.network());
-        return candidate
-                .application()
-                .config()
-                .named(name)
-                .at(way.address().getPort(), Optional.empty(), Optional.of(endpoint));
+        return candidate.application().config().withName(name).at(way.address().getPort(), endpoint);
     }
 
     /** {@code docker run} gives the next container of an application another name, so there the routes decide. */
-    private String nameFor(Entry entry, ApplicationConfig config) {
+    private String nameFor(Entry entry, ApplicationDefinition config) {
         return applications.entrySet().stream()
                 .filter(other -> entry.labels.joins()
                         && other.getValue().joins
-                        && other.getValue().latest.config().hasRoutesOf(config))
+                        && other.getValue().latest.config().application().hasRoutesOf(config.application()))
                 .map(Map.Entry::getKey)
                 .findFirst()
                 .orElse(config.name());
@@ -445,22 +452,23 @@ final class ContainerTable {
      *
      * @return its routes with the name of that application, for the load balancers to keep closed
      */
-    private ApplicationConfig close(Entry entry, ApplicationConfig routes) {
+    private ApplicationDefinition close(Entry entry, ApplicationDefinition routes) {
         String name = nameFor(entry, routes);
         Known known = applications.get(name);
         if (known != null) {
             known.entries.add(entry);
         }
-        return routes.named(name);
+        return routes.withName(name);
     }
 
     /** An application without endpoints leaves a route to another one that serves it. Its other routes stay closed. Empty if none is left. */
-    private Optional<ApplicationConfig> unclaimed(ApplicationConfig idle) {
-        ApplicationConfig left = idle;
-        for (ApplicationConfig other : applications.values().stream()
+    private Optional<ApplicationDefinition> unclaimed(ApplicationDefinition idle) {
+        Application left = idle.application();
+        for (Application other : applications.values().stream()
                 .flatMap(known -> known.endpoints.stream().limit(1))
+                .map(ApplicationDefinition::application)
                 .toList()) {
-            if (!other.listenPort().equals(left.listenPort())
+            if (!Objects.equals(other.listenPort(), left.listenPort())
                     || other.protocol().usesTcp() != left.protocol().usesTcp()
                     || other.domains().isEmpty() != left.domains().isEmpty()) {
                 continue;
@@ -470,32 +478,32 @@ final class ContainerTable {
             if (domains.isEmpty() && paths.isEmpty()) {
                 return Optional.empty();
             } else if (domains.isEmpty()) {
-                left = left.withRoutes(left.domains(), paths);
+                left = left.withPaths(paths);
             } else if (paths.isEmpty()) {
-                left = left.withRoutes(domains, left.paths());
+                left = left.withDomains(domains);
             }
         }
-        return Optional.of(left);
+        return Optional.of(idle.withApplication(left));
     }
 
     private static List<String> without(List<String> all, List<String> taken) {
         return all.stream().filter(one -> !taken.contains(one)).toList();
     }
 
-    private static ApplicationConfig withoutEndpoint(String name, Known known, Instant now) {
+    private static ApplicationDefinition withoutEndpoint(String name, Known known, Instant now) {
         boolean replaced = now.isBefore(known.lastReady.plus(REPLACEMENT));
         return (replaced ? known.latest.replaced() : known.latest.config())
-                .named(name)
-                .at(Application.NO_PORT, Optional.empty(), Optional.of(endpoint(name)));
+                .withName(name)
+                .at(Application.NO_PORT, endpoint(name));
     }
 
     private static NamedEndpoint endpoint(String name) {
         return NamedEndpoint.of(ContainerLabels.fitting(name, NamedEndpoint.MAX_NAME_CHARS), null);
     }
 
-    private static Optional<String> trouble(Entry entry, ApplicationConfig application, Instant now) {
-        int port = application.applicationPort();
-        boolean tcp = application.protocol().usesTcp();
+    private static Optional<String> trouble(Entry entry, ApplicationDefinition definition, Instant now) {
+        int port = definition.application().applicationPort();
+        boolean tcp = definition.application().protocol().usesTcp();
         State state = entry.container.state();
         boolean late = !now.isBefore(entry.since.plus(SLOW));
         List<Way> tried = entry.isUp() && !entry.ways.containsKey(port) ? entry.tried.get(port) : null;

@@ -8,7 +8,7 @@ import io.scrimplb.app.agent.containers.engine.EngineClient;
 import io.scrimplb.app.agent.containers.engine.EngineClient.Answer;
 import io.scrimplb.app.agent.containers.engine.EngineSocket;
 import io.scrimplb.app.agent.containers.engine.Image;
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.DockerConfig;
 import io.scrimplb.app.core.process.SocketTable;
 import io.scrimplb.app.core.process.Worker;
@@ -89,7 +89,7 @@ public final class ContainerWatcher implements AutoCloseable {
 
     // For the worker.
     private final ContainerTable table;
-    private BiConsumer<List<ApplicationConfig>, List<String>> consumer = (applications, problems) -> {};
+    private BiConsumer<List<ApplicationDefinition>, List<String>> consumer = (applications, problems) -> {};
     private CompletableFuture<?> subscription = CompletableFuture.completedFuture(null);
     private final Set<String> toInspect = new LinkedHashSet<>();
     private final Set<String> inspecting = new HashSet<>();
@@ -126,7 +126,7 @@ public final class ContainerWatcher implements AutoCloseable {
      *
      * @param changed gets the applications and the problems, one call at a time
      */
-    public void start(BiConsumer<List<ApplicationConfig>, List<String>> changed) {
+    public void start(BiConsumer<List<ApplicationDefinition>, List<String>> changed) {
         worker.execute(() -> {
             consumer = changed;
             connect();

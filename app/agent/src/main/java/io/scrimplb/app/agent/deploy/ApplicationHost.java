@@ -1,6 +1,6 @@
 package io.scrimplb.app.agent.deploy;
 
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.HoldMode;
@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 /** What deploys and sleep need from the member that announces the applications. No method may block. */
 public interface ApplicationHost {
     /** The endpoints of each application as its definition has them, by name. */
-    Map<String, List<ApplicationConfig>> defined();
+    Map<String, List<ApplicationDefinition>> defined();
 
     /** Whether the endpoints of an application are containers. */
     boolean isInContainers(String application);
@@ -23,7 +23,7 @@ public interface ApplicationHost {
     void use(Overlay overlay);
 
     /** An endpoint of the overlay with its port and address, whether it is announced or hidden. */
-    Optional<Application> resolved(ApplicationConfig endpoint);
+    Optional<Application> resolved(ApplicationDefinition endpoint);
 
     /** As {@link io.scrimplb.app.routing.condition.ConditionReports#hold}. */
     void hold(Map<String, HoldMode> modes, Set<String> failedToStart);

@@ -2,7 +2,8 @@ package io.scrimplb.app.agent.deploy;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.seed.io.JsonTrees;
 import java.util.ArrayList;
@@ -27,14 +28,14 @@ record DeployRecord(
     record Canary(Release release, int percent) {}
 
     /** For an application that was never deployed. */
-    static DeployRecord of(List<ApplicationConfig> defined) {
+    static DeployRecord of(List<ApplicationDefinition> defined) {
         Release release = Release.of(defined);
         return new DeployRecord(
                 Release.targets(defined), release.version(), release, Optional.empty(), Optional.empty());
     }
 
     /** What is left of it with this definition. An edit of the targets ends it, and an edit of the version renames the current release. */
-    Optional<DeployRecord> following(List<ApplicationConfig> defined) {
+    Optional<DeployRecord> following(List<ApplicationDefinition> defined) {
         if (!Release.targets(defined).equals(definedTargets)) {
             return Optional.empty();
         }
@@ -59,29 +60,25 @@ record DeployRecord(
     }
 
     /** The endpoints to announce. */
-    List<ApplicationConfig> endpoints(List<ApplicationConfig> defined) {
-        List<ApplicationConfig> all = new ArrayList<>(current.endpoints(defined));
+    List<ApplicationDefinition> endpoints(List<ApplicationDefinition> defined) {
+        List<ApplicationDefinition> all = new ArrayList<>(current.endpoints(defined));
         canary.ifPresent(trial -> trial.release()
                 .endpoints(defined)
-                .forEach(
-                        one -> all.add(one.as(one.version(), one.weight(), asCanary(one.options(), trial.percent())))));
+                .forEach(endpoint ->
+                        all.add(endpoint.withApplication(asCanary(endpoint.application(), trial.percent())))));
         return all;
     }
 
     /** It has to serve beside the current version, whether the two look compatible or not. */
-    private static ApplicationOptions asCanary(ApplicationOptions options, int percent) {
+    private static Application asCanary(Application application, int percent) {
+        ApplicationOptions options = application.options();
         JsonTrees json = new JsonTrees();
         try {
             ObjectNode settings = (ObjectNode) json.readTree(Objects.requireNonNullElse(options.settings(), "{}"));
             ObjectNode rollout =
                     settings.get("rollout") instanceof ObjectNode own ? own : settings.putObject("rollout");
             rollout.put("canary", percent + "%").put("gate", false).remove("automatic");
-            return new ApplicationOptions(
-                    options.backendTls(),
-                    options.proxyProtocol(),
-                    options.hsts(),
-                    ascii(json.text(settings)),
-                    options.compatibleWith());
+            return application.withOptions(options.withSettings(ascii(json.text(settings))));
         } catch (JsonProcessingException e) {
             throw new IllegalStateException("the settings were written by this process", e);
         }

@@ -2,7 +2,7 @@ package io.scrimplb.app.agent.deploy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationTarget;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.seed.io.JsonTrees;
@@ -41,7 +41,7 @@ final class DeployRecords {
         return Map.copyOf(records);
     }
 
-    DeployRecord of(List<ApplicationConfig> defined) {
+    DeployRecord of(List<ApplicationDefinition> defined) {
         return Optional.ofNullable(records.get(defined.get(0).name()))
                 .flatMap(record -> record.following(defined))
                 .orElseGet(() -> DeployRecord.of(defined));
@@ -57,10 +57,10 @@ final class DeployRecords {
      * Lets edits of the definitions win. The record of an application ends when that is removed. It stays if the application was missing
      * from the start, because its file may only have a mistake.
      */
-    void follow(Map<String, List<ApplicationConfig>> definitions) {
+    void follow(Map<String, List<ApplicationDefinition>> definitions) {
         Map<String, DeployRecord> before = all();
         before.forEach((name, record) -> {
-            List<ApplicationConfig> defined = definitions.get(name);
+            List<ApplicationDefinition> defined = definitions.get(name);
             Optional<DeployRecord> next = defined == null
                     ? Optional.of(record).filter(unused -> !present.contains(name))
                     : record.following(defined);

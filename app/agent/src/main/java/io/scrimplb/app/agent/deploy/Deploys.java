@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.deploy;
 
 import io.scrimplb.app.agent.deploy.SwitchDeploy.Kind;
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationTarget;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
@@ -64,7 +64,7 @@ public final class Deploys implements Feature, MembershipEvents {
     /** The last deploy of each application. It stays after its end, because its command asks for the result. */
     private final Map<String, Deploy> deploys = new HashMap<>();
 
-    private Map<String, List<ApplicationConfig>> followed = Map.of();
+    private Map<String, List<ApplicationDefinition>> followed = Map.of();
     private Worker.Scheduled next = Worker.Scheduled.NONE;
 
     /**
@@ -137,7 +137,7 @@ public final class Deploys implements Feature, MembershipEvents {
     public CompletableFuture<DeployStatus> begin(String application, DeployRequest request) {
         return worker.submit(() -> {
             long now = nanoTime.getAsLong();
-            List<ApplicationConfig> defined = definitionForDeploy(application);
+            List<ApplicationDefinition> defined = definitionForDeploy(application);
             Deploy deploy = request.target().isEmpty()
                     ? new RestartDeploy(host, sleepers, records, defined, request, now)
                     : switchTo(defined, request, now);
@@ -146,20 +146,20 @@ public final class Deploys implements Feature, MembershipEvents {
         });
     }
 
-    private List<ApplicationConfig> definitionForDeploy(String application) throws DeployRefused {
-        List<ApplicationConfig> defined = host.defined().get(application);
+    private List<ApplicationDefinition> definitionForDeploy(String application) throws DeployRefused {
+        List<ApplicationDefinition> defined = host.defined().get(application);
         if (running().anyMatch(deploy -> deploy.progress().application().equals(application))) {
             throw DeployRefused.because("another deploy of " + application + " is running; wait until it has ended");
         }
         if (defined == null) {
             throw DeployRefused.unknown("this machine has no application of that name");
         }
-        if (!defined.get(0).protocol().usesTcp()) {
+        if (!defined.get(0).application().protocol().usesTcp()) {
             throw DeployRefused.because(application
                     + " has the protocol udp, and datagrams cannot be held; restart it, or edit its definition");
         }
         if (defined.stream()
-                .noneMatch(one -> Overlay.hasAddress(one) || one.endpoint().isPresent())) {
+                .noneMatch(one -> Overlay.hasAddress(one) || one.application().endpoint() != null)) {
             throw DeployRefused.because(
                     application + " has no endpoint, because a filter answers all its requests; edit its definition");
         }
@@ -173,7 +173,7 @@ public final class Deploys implements Feature, MembershipEvents {
         return defined;
     }
 
-    private Deploy switchTo(List<ApplicationConfig> defined, DeployRequest request, long now) throws DeployRefused {
+    private Deploy switchTo(List<ApplicationDefinition> defined, DeployRequest request, long now) throws DeployRefused {
         String name = defined.get(0).name();
         if (host.isInContainers(name) || Overlay.sleepOf(defined).isPresent()) {
             throw DeployRefused.because(
@@ -246,7 +246,7 @@ public final class Deploys implements Feature, MembershipEvents {
     public CompletableFuture<DeployStatus> decide(
             String application, boolean promote, Optional<String> version, boolean dryRun) {
         return worker.submit(() -> {
-                    List<ApplicationConfig> defined = host.defined().get(application);
+                    List<ApplicationDefinition> defined = host.defined().get(application);
                     DeployRecord record = defined == null ? null : records.of(defined);
                     Release winner = record == null
                             ? null
@@ -325,7 +325,7 @@ public final class Deploys implements Feature, MembershipEvents {
     }
 
     private void follow(long now) {
-        Map<String, List<ApplicationConfig>> definitions = host.defined();
+        Map<String, List<ApplicationDefinition>> definitions = host.defined();
         if (!definitions.equals(followed)) {
             followed = definitions;
             records.follow(definitions);

@@ -1,6 +1,6 @@
 package io.scrimplb.app.agent.deploy;
 
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.check.CheckResult;
 import java.util.HashSet;
@@ -35,7 +35,7 @@ final class HealthWait {
     }
 
     /** Goes on, and returns whether all endpoints with an address have passed. There has to be one. */
-    boolean hasPassed(List<ApplicationConfig> endpoints, long nowNanos) {
+    boolean hasPassed(List<ApplicationDefinition> endpoints, long nowNanos) {
         List<Application> all = endpoints.stream()
                 .flatMap(one -> host.resolved(one).stream())
                 .filter(Application::hasPort)

@@ -1,9 +1,8 @@
 package io.scrimplb.app.agent.deploy;
 
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.NamedEndpoint;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,12 +27,15 @@ public final class Overlay {
      * @param hidden as in {@link Result}
      * @param kept stands for the application while that has no endpoint
      */
-    record Extras(List<ApplicationConfig> standby, List<ApplicationConfig> hidden, Optional<ApplicationConfig> kept) {
+    record Extras(
+            List<ApplicationDefinition> standby,
+            List<ApplicationDefinition> hidden,
+            Optional<ApplicationDefinition> kept) {
         static final Extras NONE = new Extras(List.of(), List.of(), Optional.empty());
     }
 
     /** @param hidden endpoints that are not announced, but can be reached: they are checked, or finish their requests */
-    public record Result(List<ApplicationConfig> announced, List<ApplicationConfig> hidden) {}
+    public record Result(List<ApplicationDefinition> announced, List<ApplicationDefinition> hidden) {}
 
     private final Map<String, DeployRecord> records;
     private final Map<String, Extras> extras;
@@ -52,7 +54,7 @@ public final class Overlay {
     }
 
     /** How an application sleeps; empty unless all its endpoints say the same. */
-    static Optional<SleepConfig> sleepOf(List<ApplicationConfig> endpoints) {
+    static Optional<SleepConfig> sleepOf(List<ApplicationDefinition> endpoints) {
         return endpoints
                 .get(0)
                 .sleep()
@@ -60,18 +62,17 @@ public final class Overlay {
     }
 
     /** Whether there is something to connect to. A stopped container has nothing, nor has an application that a filter answers. */
-    static boolean hasAddress(ApplicationConfig endpoint) {
-        return endpoint.applicationPort() != Application.NO_PORT
-                || endpoint.local().isPresent();
+    static boolean hasAddress(ApplicationDefinition endpoint) {
+        return endpoint.application().hasPort() || endpoint.local().isPresent();
     }
 
     /** Where an application serves, if a deploy has taken it to other targets than these. */
-    public Optional<String> deployedTo(List<ApplicationConfig> defined) {
+    public Optional<String> deployedTo(List<ApplicationDefinition> defined) {
         return Optional.of(Release.targets(deployed(defined)))
                 .filter(targets -> !targets.equals(Release.targets(defined)));
     }
 
-    private List<ApplicationConfig> deployed(List<ApplicationConfig> defined) {
+    private List<ApplicationDefinition> deployed(List<ApplicationDefinition> defined) {
         return Optional.ofNullable(records.get(defined.get(0).name()))
                 .flatMap(record -> record.following(defined))
                 .map(record -> record.endpoints(defined))
@@ -79,7 +80,7 @@ public final class Overlay {
     }
 
     /** @param definitions the endpoints of each application, by name */
-    public Result apply(Map<String, List<ApplicationConfig>> definitions) {
+    public Result apply(Map<String, List<ApplicationDefinition>> definitions) {
         Result result = new Result(new ArrayList<>(), new ArrayList<>());
         definitions.forEach((name, defined) -> add(name, defined, result));
         extras.forEach((name, extra) -> extra.kept()
@@ -88,8 +89,8 @@ public final class Overlay {
         return result;
     }
 
-    private void add(String name, List<ApplicationConfig> defined, Result to) {
-        List<ApplicationConfig> endpoints = deployed(defined);
+    private void add(String name, List<ApplicationDefinition> defined, Result to) {
+        List<ApplicationDefinition> endpoints = deployed(defined);
         Extras extra = extras.getOrDefault(name, Extras.NONE);
         boolean sleeps = sleepOf(defined).isPresent();
         boolean missing =
@@ -108,14 +109,12 @@ public final class Overlay {
      * The address of a stopped container may soon belong to another one, so only a port of this machine stays. The announced options stay
      * too: they name the index files and the fallback, whose protection also applies to the requests that wait.
      */
-    private static ApplicationConfig stopped(ApplicationConfig endpoint) {
-        boolean ownPort = endpoint.endpoint().isEmpty() && endpoint.applicationPort() != Application.NO_PORT;
-        ApplicationOptions announced = endpoint.toApplication().options();
-        return endpoint.as(endpoint.version(), endpoint.weight(), announced)
-                .at(
-                        ownPort ? endpoint.applicationPort() : UNUSED_PORT,
-                        Optional.empty(),
-                        Optional.of(NamedEndpoint.of(Application.STOPPED, null)));
+    private static ApplicationDefinition stopped(ApplicationDefinition endpoint) {
+        Application application = endpoint.application();
+        boolean ownPort = application.endpoint() == null && application.hasPort();
+        Application placeholder = application.at(
+                ownPort ? application.applicationPort() : UNUSED_PORT, NamedEndpoint.of(Application.STOPPED, null));
+        return new ApplicationDefinition(placeholder, Optional.empty(), endpoint.sleep(), List.of());
     }
 
     @Override

@@ -1,8 +1,9 @@
 package io.scrimplb.app.agent.deploy;
 
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationTarget;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
@@ -16,17 +17,19 @@ record Release(String target, String version) {
     static final String AS_DEFINED = "";
 
     /** The endpoints of the definition, with their version. */
-    static Release of(List<ApplicationConfig> defined) {
-        return new Release(AS_DEFINED, defined.get(0).version().orElse(""));
+    static Release of(List<ApplicationDefinition> defined) {
+        return new Release(
+                AS_DEFINED,
+                Objects.requireNonNullElse(defined.get(0).application().version(), ""));
     }
 
     /** The targets of some endpoints as one text. */
-    static String targets(List<ApplicationConfig> endpoints) {
+    static String targets(List<ApplicationDefinition> endpoints) {
         return endpoints.stream().map(ApplicationTarget::of).sorted().collect(Collectors.joining(", "));
     }
 
     /** The same for a sentence. */
-    static String label(List<ApplicationConfig> endpoints) {
+    static String label(List<ApplicationDefinition> endpoints) {
         String targets = targets(endpoints);
         return targets.matches("[0-9]+") ? "port " + targets : targets;
     }
@@ -36,14 +39,15 @@ record Release(String target, String version) {
     }
 
     /** @throws IllegalArgumentException if the target does not fit the definition */
-    List<ApplicationConfig> endpoints(List<ApplicationConfig> defined) {
+    List<ApplicationDefinition> endpoints(List<ApplicationDefinition> defined) {
         if (equals(of(defined))) {
             return defined;
         }
-        List<ApplicationConfig> placed =
+        List<ApplicationDefinition> placed =
                 target.equals(AS_DEFINED) ? defined : List.of(ApplicationTarget.move(defined.get(0), target));
         return placed.stream()
-                .map(one -> one.as(versionOrNone(), one.weight(), one.options()))
+                .map(endpoint -> endpoint.withApplication(
+                        endpoint.application().withVersion(versionOrNone().orElse(null))))
                 .toList();
     }
 

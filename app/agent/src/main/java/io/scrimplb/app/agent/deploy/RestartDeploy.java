@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.deploy;
 
 import io.scrimplb.app.agent.deploy.DeployStatus.State;
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationUsage;
@@ -30,7 +30,7 @@ final class RestartDeploy implements Deploy {
     private final DeployProgress progress;
     private final HealthWait health;
     private final String name;
-    private final ApplicationConfig template;
+    private final ApplicationDefinition template;
     private Phase phase = Phase.DRAINING;
     private Duration healthLimit = Duration.ZERO;
     private boolean interrupted;
@@ -39,7 +39,7 @@ final class RestartDeploy implements Deploy {
             ApplicationHost host,
             Sleepers sleepers,
             DeployRecords records,
-            List<ApplicationConfig> defined,
+            List<ApplicationDefinition> defined,
             DeployRequest request,
             long nowNanos) {
         this.host = host;
@@ -146,7 +146,7 @@ final class RestartDeploy implements Deploy {
     }
 
     private void check(long nowNanos) {
-        List<ApplicationConfig> defined = host.defined().get(name);
+        List<ApplicationDefinition> defined = host.defined().get(name);
         Optional<String> unstarted = sleepers.failure(name);
         if (defined != null
                 && sleepers.isAwake(name)

@@ -1,6 +1,6 @@
 package io.scrimplb.app.agent.deploy;
 
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.membership.HoldMode;
@@ -60,7 +60,7 @@ final class Sleeper {
 
     private final ApplicationHost host;
     private final Service service;
-    private Map<String, List<ApplicationConfig>> applications = Map.of();
+    private Map<String, List<ApplicationDefinition>> applications = Map.of();
     private State state = State.UNKNOWN;
     private long sinceNanos;
     private long usedNanos;
@@ -91,7 +91,7 @@ final class Sleeper {
     }
 
     /** Sets the endpoints of the applications that the service runs, by name. */
-    void follow(Map<String, List<ApplicationConfig>> next) {
+    void follow(Map<String, List<ApplicationDefinition>> next) {
         // A container that starts or ends changes its endpoint.
         lookDue |= !next.equals(applications);
         applications = next;

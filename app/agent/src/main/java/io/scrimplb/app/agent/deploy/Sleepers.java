@@ -1,6 +1,6 @@
 package io.scrimplb.app.agent.deploy;
 
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Subject;
@@ -39,8 +39,8 @@ final class Sleepers {
     }
 
     /** Takes the definitions, by name. */
-    void follow(Map<String, List<ApplicationConfig>> definitions, DeployRecords records, long nowNanos) {
-        Map<String, Map<String, List<ApplicationConfig>>> groups = new HashMap<>();
+    void follow(Map<String, List<ApplicationDefinition>> definitions, DeployRecords records, long nowNanos) {
+        Map<String, Map<String, List<ApplicationDefinition>>> groups = new HashMap<>();
         List<Problem> found = new ArrayList<>();
         byApplication.clear();
         definitions.forEach((name, defined) -> {
@@ -63,7 +63,7 @@ final class Sleepers {
         });
         ofDefinitions = found;
         for (Map.Entry<String, Sleeper> entry : Map.copyOf(sleepers).entrySet()) {
-            Map<String, List<ApplicationConfig>> group = groups.get(entry.getKey());
+            Map<String, List<ApplicationDefinition>> group = groups.get(entry.getKey());
             if (group != null) {
                 entry.getValue().follow(group);
             } else {
@@ -74,7 +74,7 @@ final class Sleepers {
     }
 
     /** Nobody would start a unit that has lost its {@code sleep-after} while it slept. */
-    private void dismiss(Sleeper sleeper, Map<String, List<ApplicationConfig>> definitions) {
+    private void dismiss(Sleeper sleeper, Map<String, List<ApplicationDefinition>> definitions) {
         boolean needed = sleeper.applications().stream()
                 .anyMatch(name -> definitions.containsKey(name)
                         && !byApplication.containsKey(name)

@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.deploy;
 
 import io.scrimplb.app.agent.deploy.DeployStatus.State;
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationTarget;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.membership.Application;
@@ -43,7 +43,7 @@ final class SwitchDeploy implements Deploy {
 
     private final ApplicationHost host;
     private final DeployRecords records;
-    private final List<ApplicationConfig> defined;
+    private final List<ApplicationDefinition> defined;
     private final DeployRequest request;
     private final Kind kind;
     private final DeployProgress progress;
@@ -53,11 +53,11 @@ final class SwitchDeploy implements Deploy {
     private Release wanted;
 
     /** The endpoints of the wanted release, and those of them that are not announced yet. */
-    private final List<ApplicationConfig> coming;
+    private final List<ApplicationDefinition> coming;
 
-    private final List<ApplicationConfig> fresh;
+    private final List<ApplicationDefinition> fresh;
 
-    private List<ApplicationConfig> leaving = List.of();
+    private List<ApplicationDefinition> leaving = List.of();
     private Phase phase = Phase.CHECKING;
     private CompletableFuture<Optional<String>> saved = new CompletableFuture<>();
 
@@ -65,7 +65,7 @@ final class SwitchDeploy implements Deploy {
     SwitchDeploy(
             ApplicationHost host,
             DeployRecords records,
-            List<ApplicationConfig> defined,
+            List<ApplicationDefinition> defined,
             Release wanted,
             DeployRequest request,
             Kind kind,
@@ -87,7 +87,8 @@ final class SwitchDeploy implements Deploy {
         }
     }
 
-    private static List<ApplicationConfig> without(List<ApplicationConfig> these, List<ApplicationConfig> others) {
+    private static List<ApplicationDefinition> without(
+            List<ApplicationDefinition> these, List<ApplicationDefinition> others) {
         Set<String> targets = others.stream().map(ApplicationTarget::of).collect(Collectors.toSet());
         return these.stream()
                 .filter(one -> !targets.contains(ApplicationTarget.of(one)))
@@ -107,8 +108,10 @@ final class SwitchDeploy implements Deploy {
     @Override
     public Overlay.Extras extras() {
         // With the version that serves, so that it has no influence on the roll-out yet.
-        List<ApplicationConfig> standby = fresh.stream()
-                .map(one -> one.as(before.current().versionOrNone(), 0, one.options()))
+        List<ApplicationDefinition> standby = fresh.stream()
+                .map(endpoint -> endpoint.withApplication(endpoint.application()
+                        .withVersion(before.current().versionOrNone().orElse(null))
+                        .withWeight(0)))
                 .toList();
         return switch (phase) {
             case CHECKING -> new Overlay.Extras(List.of(), fresh, Optional.empty());
@@ -266,14 +269,15 @@ final class SwitchDeploy implements Deploy {
     }
 
     /** The load balancers at which one of these endpoints is missing, or not as it should be. */
-    private List<String> lacking(FleetUsage usage, List<ApplicationConfig> endpoints, Predicate<OfEndpoint> expected) {
+    private List<String> lacking(
+            FleetUsage usage, List<ApplicationDefinition> endpoints, Predicate<OfEndpoint> expected) {
         return endpoints.stream()
                 .flatMap(endpoint -> usage.lacking(among(List.of(endpoint)).and(expected)).stream())
                 .distinct()
                 .toList();
     }
 
-    private Predicate<OfEndpoint> among(List<ApplicationConfig> endpoints) {
+    private Predicate<OfEndpoint> among(List<ApplicationDefinition> endpoints) {
         Set<String> names = endpoints.stream()
                 .flatMap(one -> host.resolved(one).stream())
                 .map(Application::endpointName)

@@ -2,7 +2,7 @@ package io.scrimplb.app.agent.announce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.ApplicationFlag;
 import io.scrimplb.app.core.process.ManualWorker;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class DirectoryApplicationsTest {
-    private static final ApplicationConfig ADMIN =
+    private static final ApplicationDefinition ADMIN =
             ApplicationFlag.parse("admin=3000,a.test/admin").toConfig();
     private static final ConfigProblem BROKEN =
             new ConfigProblem(new ValueOrigin.InFile("new.scrimp.yaml", 1, 1), "", "is broken");
@@ -27,9 +27,9 @@ final class DirectoryApplicationsTest {
     private final ManualWorker worker = new ManualWorker();
     private final DirectoryApplications source =
             new DirectoryApplications(new ApplicationDirectory(Path.of("unused")), Optional.empty(), worker);
-    private final List<List<ApplicationConfig>> handed = new ArrayList<>();
+    private final List<List<ApplicationDefinition>> handed = new ArrayList<>();
 
-    private void read(List<ConfigProblem> errors, ApplicationConfig... applications) {
+    private void read(List<ConfigProblem> errors, ApplicationDefinition... applications) {
         source.read(
                 new ApplicationDirectory.Reading(List.of(applications), errors, List.of()),
                 contents -> handed.add(contents.applications()));

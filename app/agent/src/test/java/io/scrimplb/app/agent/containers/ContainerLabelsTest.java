@@ -5,9 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.containers.engine.Container;
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.DockerConfig;
+import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
@@ -43,15 +44,16 @@ final class ContainerLabelsTest {
         return read(json);
     }
 
-    private static ApplicationConfig only(ContainerLabels read) {
+    private static ApplicationDefinition only(ContainerLabels read) {
         assertThat(read.problems()).isEmpty();
         assertThat(read.applications()).hasSize(1);
         return read.applications().get(0).config();
     }
 
-    private static String routes(ApplicationConfig application) {
-        return application.name() + " " + application.domains() + " " + application.paths() + " "
-                + application.applicationPort();
+    private static String routes(ApplicationDefinition application) {
+        return application.name() + " " + application.application().domains() + " "
+                + application.application().paths() + " "
+                + application.application().applicationPort();
     }
 
     private static void assertRefused(ContainerLabels read, String words) {
@@ -65,24 +67,24 @@ final class ContainerLabelsTest {
 
     @Test
     void theDomainsAreEnoughWithOnePort() {
-        ApplicationConfig application = only(read("scrimp.domains=a.test, b.test"));
+        ApplicationDefinition application = only(read("scrimp.domains=a.test, b.test"));
 
         assertThat(routes(application)).isEqualTo("web [a.test, b.test] [/] 3000");
-        assertThat(application.options().settings()).contains("\"always-reuse\":\"false\"");
+        assertThat(application.application().options().settings()).contains("\"always-reuse\":\"false\"");
     }
 
     @Test
     void severalPortsNeedALabel() {
         ObjectNode json = container("web", "172.17.0.2", 3000, DOMAIN);
         json.withObject("/Config/ExposedPorts").putObject("53/udp");
-        assertThat(only(read(json)).applicationPort()).isEqualTo(3000);
+        assertThat(only(read(json)).application().applicationPort()).isEqualTo(3000);
 
         json.withObject("/Config/ExposedPorts").putObject("9090/tcp");
         assertRefused(
                 read(json), "scrimp.port: is required, because the container exposes several ports: [3000, 9090]");
 
         json.withObject("/Config/Labels").put("scrimp.port", "9090");
-        assertThat(only(read(json)).applicationPort()).isEqualTo(9090);
+        assertThat(only(read(json)).application().applicationPort()).isEqualTo(9090);
     }
 
     @Test
@@ -91,7 +93,7 @@ final class ContainerLabelsTest {
         assertRefused(read(json), "exposes no UDP port");
 
         json.withObject("/Config/ExposedPorts").putObject("53/udp");
-        assertThat(only(read(json)).applicationPort()).isEqualTo(53);
+        assertThat(only(read(json)).application().applicationPort()).isEqualTo(53);
         assertThat(only(read("scrimp.listen-port=8053", "scrimp.port=53/udp"))).isEqualTo(only(read(json)));
         assertRefused(
                 read("scrimp.listen-port=8053", "scrimp.port=53/udp", "scrimp.sleep-after=1h"),
@@ -118,7 +120,7 @@ final class ContainerLabelsTest {
                 {name: web, port: 3000, domains: a.test, version: 1.2.0, always-reuse: "false", health: {path: /up, expected-status: ["200", "204"]},
                  filters: [{allow: [10.0.0.0/8, "fd00::/8"]}, {auth: {users: {anna@a.test: "%s"}}}]}
                 """.formatted(hash));
-        ApplicationConfig file =
+        ApplicationDefinition file =
                 new ApplicationDirectory(directory).read().applications().get(0);
         List<String> common = List.of(
                 DOMAIN, "scrimp.version=1.2.0", "scrimp.health.path=/up", "scrimp.health.expected-status=200,204");
@@ -131,14 +133,17 @@ final class ContainerLabelsTest {
                         + "}}}]"),
                 List.of("scrimp.filters=- allow: [10.0.0.0/8, 'fd00::/8']\n- auth:\n    users: {anna@a.test: " + hash
                         + "}"))) {
-            ApplicationConfig labelled =
+            ApplicationDefinition labelled =
                     only(read(Stream.concat(common.stream(), filters.stream()).toArray(String[]::new)));
 
-            assertThat(labelled.version()).isEqualTo(file.version());
+            assertThat(labelled.application().version())
+                    .isEqualTo(file.application().version());
             assertThat(new JsonTrees()
-                            .readTree(Objects.requireNonNull(labelled.options().settings())))
+                            .readTree(Objects.requireNonNull(
+                                    labelled.application().options().settings())))
                     .isEqualTo(new JsonTrees()
-                            .readTree(Objects.requireNonNull(file.options().settings())));
+                            .readTree(Objects.requireNonNull(
+                                    file.application().options().settings())));
         }
     }
 
@@ -167,6 +172,7 @@ final class ContainerLabelsTest {
         String allow = "scrimp.filters.0.allow=10.0.0.1";
 
         assertThat(only(read(DOMAIN, allow, "scrimp.filters.0.unless.paths=/a,/b"))
+                        .application()
                         .options()
                         .settings())
                 .contains("\"unless\":{\"paths\":[\"/a\",\"/b\"]}");
@@ -179,7 +185,9 @@ final class ContainerLabelsTest {
     void aContainerDoesNotGetAllHostsByMistake() {
         assertRefused(read("scrimp.domains="), "is empty");
         assertRefused(read("scrimp.port=80"), "scrimp.domains: is required");
-        assertThat(only(read("scrimp.protocol=tcp", "scrimp.listen-port=8500")).domains())
+        assertThat(only(read("scrimp.protocol=tcp", "scrimp.listen-port=8500"))
+                        .application()
+                        .domains())
                 .isEmpty();
     }
 
@@ -254,13 +262,14 @@ final class ContainerLabelsTest {
         assertThat(read.problems().toString()).doesNotContain("anna:hash");
         assertThat(read.closed())
                 .singleElement()
-                .extracting(ApplicationConfig::paths)
+                .extracting(ApplicationDefinition::application)
+                .extracting(Application::paths)
                 .isEqualTo(List.of("/admin"));
     }
 
     @Test
     void theUsualComposeFileOfTraefikIsOneApplication() {
-        ApplicationConfig application = only(read(
+        ApplicationDefinition application = only(read(
                 "traefik.enable=true",
                 "traefik.docker.network=proxy",
                 "traefik.http.routers.plain.rule=Host(`a.test`)",
@@ -275,8 +284,8 @@ final class ContainerLabelsTest {
                 "scrimp.weight=7"));
 
         assertThat(routes(application)).isEqualTo("web [a.test] [/] 8443");
-        assertThat(application.protocol()).isEqualTo(ApplicationProtocol.H2C);
-        assertThat(application.weight()).isEqualTo(7);
+        assertThat(application.application().protocol()).isEqualTo(ApplicationProtocol.H2C);
+        assertThat(application.application().weight()).isEqualTo(7);
         assertThat(read(RULE, "traefik.enable=false").applications()).isEmpty();
     }
 
@@ -297,7 +306,7 @@ final class ContainerLabelsTest {
 
     @Test
     void theVariablesOfNginxProxyAreTranslated() {
-        ApplicationConfig application = only(readVariables(
+        ApplicationDefinition application = only(readVariables(
                 "VIRTUAL_HOST=a.test,b.test",
                 "VIRTUAL_PORT=8080",
                 "VIRTUAL_PATH=/app/",
@@ -305,7 +314,7 @@ final class ContainerLabelsTest {
                 "VIRTUAL_ENV=/venv"));
 
         assertThat(routes(application)).startsWith("web [a.test, b.test] [/app").endsWith(" 8080");
-        assertThat(application.options().settings()).contains("{\"rewrite\":{\"path\":\"/\"}}");
+        assertThat(application.application().options().settings()).contains("{\"rewrite\":{\"path\":\"/\"}}");
     }
 
     @ParameterizedTest

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,7 +40,7 @@ final class ContainerTableTest {
         after(Duration.ofSeconds(1));
     }
 
-    private List<ApplicationConfig> applications() {
+    private List<ApplicationDefinition> applications() {
         return table.result(now, connected).applications();
     }
 
@@ -48,7 +48,7 @@ final class ContainerTableTest {
         applications();
         now = now.plus(time);
         return applications().stream()
-                .map(ApplicationConfig::toApplication)
+                .map(ApplicationDefinition::application)
                 .map(one -> one.hasPort() ? one.identity() : one.name() + (one.isClosed() ? " closed" : "?"))
                 .toList();
     }
@@ -60,8 +60,9 @@ final class ContainerTableTest {
         table.remove("admin");
 
         assertThat(after(ContainerTable.REPLACEMENT.minusSeconds(1))).containsExactly("admin?");
-        assertThat(applications().get(0).paths()).containsExactly("/admin");
-        assertThat(applications().get(0).options().settings()).contains("10.0.0.0/8", "\"queue-timeout\":\"30s\"");
+        assertThat(applications().get(0).application().paths()).containsExactly("/admin");
+        assertThat(applications().get(0).application().options().settings())
+                .contains("10.0.0.0/8", "\"queue-timeout\":\"30s\"");
         assertThat(after(Duration.ofSeconds(1))).isEmpty();
     }
 
@@ -72,7 +73,7 @@ final class ContainerTableTest {
         table.interrupted("admin");
 
         assertThat(after(Duration.ofDays(9))).containsExactly("admin?");
-        assertThat(applications().get(0).options().settings())
+        assertThat(applications().get(0).application().options().settings())
                 .contains("10.0.0.0/8")
                 .doesNotContain("queue");
     }
@@ -101,7 +102,7 @@ final class ContainerTableTest {
         run("new", DOMAIN, "scrimp.name=site", "scrimp.weight=much");
 
         assertThat(after(Duration.ofDays(1))).containsExactly("site closed", "site?");
-        assertThat(applications().get(1).options().settings()).contains("10.0.0.0/8");
+        assertThat(applications().get(1).application().options().settings()).contains("10.0.0.0/8");
     }
 
     @Test
@@ -164,7 +165,7 @@ final class ContainerTableTest {
         run("other", "scrimp.domains=b.test", ADMIN);
         table.interrupted("admin");
         assertThat(after(Duration.ofDays(1))).containsExactly("admin?", "other/other");
-        assertThat(applications().get(0).domains()).containsExactly("a.test");
+        assertThat(applications().get(0).application().domains()).containsExactly("a.test");
     }
 
     private static String[] service(String project, String service, String... labels) {
@@ -272,7 +273,7 @@ final class ContainerTableTest {
         table.interrupted("admin");
 
         assertThat(after(Duration.ofDays(1))).containsExactly("admin?");
-        assertThat(applications().get(0).paths()).containsExactly("/admin");
+        assertThat(applications().get(0).application().paths()).containsExactly("/admin");
     }
 
     @Test

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.containers.engine.EngineClient;
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.DockerConfig;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
@@ -48,7 +48,7 @@ final class ContainerWatcherTest {
     /** Each announcement, as the identities of its endpoints. One without an address has a question mark. */
     private final List<List<String>> announced = new CopyOnWriteArrayList<>();
 
-    private volatile List<ApplicationConfig> applications = List.of();
+    private volatile List<ApplicationDefinition> applications = List.of();
     private volatile List<String> problems = List.of();
 
     @BeforeEach
@@ -88,7 +88,7 @@ final class ContainerWatcherTest {
             applications = all;
             problems = found;
             announced.add(all.stream()
-                    .map(ApplicationConfig::toApplication)
+                    .map(ApplicationDefinition::application)
                     .map(one -> one.hasPort() ? one.identity() : one.name() + "?")
                     .sorted()
                     .toList());
@@ -112,8 +112,8 @@ final class ContainerWatcherTest {
     /** Returns when all earlier events have had their effect. */
     private void settle(String name) {
         engine.run(container(name, "127.0.0.1", port, "scrimp.domains=" + name + ".test"));
-        await().until(() ->
-                applications.stream().anyMatch(one -> one.name().equals(name) && one.applicationPort() != 0));
+        await().until(() -> applications.stream()
+                .anyMatch(one -> one.name().equals(name) && one.application().applicationPort() != 0));
     }
 
     @Test
@@ -223,7 +223,7 @@ final class ContainerWatcherTest {
         watch(published, container("hidden", "127.0.0.2", port, "scrimp.domains=hidden.test"));
 
         awaitAnnounced("hidden?", "web/web");
-        assertThat(applications.get(1).toApplication().host()).isEqualTo("127.0.0.1");
+        assertThat(applications.get(1).application().host()).isEqualTo("127.0.0.1");
         awaitProblem("container hidden gets no requests: this backend has no route to it; publish its port");
 
         engine.state("web", "stopping", "");

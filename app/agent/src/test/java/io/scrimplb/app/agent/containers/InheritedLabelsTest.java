@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.DockerConfig;
+import io.scrimplb.membership.Application;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -43,10 +44,12 @@ final class InheritedLabelsTest {
     private static String served(ContainerLabels read) {
         assertThat(read.problems()).isEmpty();
         assertThat(read.applications()).hasSize(1);
-        ApplicationConfig only = read.applications().get(0).config();
+        ApplicationDefinition only = read.applications().get(0).config();
         assertThat(read.applications().get(0).settings().filters()).isEmpty();
-        return only.name() + " " + only.domains() + " " + only.paths() + " "
-                + only.protocol().label() + " " + only.applicationPort();
+        return only.name() + " " + only.application().domains() + " "
+                + only.application().paths() + " "
+                + only.application().protocol().label() + " "
+                + only.application().applicationPort();
     }
 
     @ParameterizedTest
@@ -118,7 +121,10 @@ final class InheritedLabelsTest {
 
         assertThat(read.applications()).isEmpty();
         assertThat(read.problems()).singleElement().asString().contains("may protect it", "trust-images");
-        assertThat(read.closed()).flatMap(ApplicationConfig::domains).containsExactly("own.test");
+        assertThat(read.closed())
+                .extracting(ApplicationDefinition::application)
+                .flatMap(Application::domains)
+                .containsExactly("own.test");
     }
 
     @ParameterizedTest
@@ -136,6 +142,7 @@ final class InheritedLabelsTest {
     void aContainerMayOverrideAProtectionOfItsImage() {
         ContainerLabels read = read("scrimp.filters.0.allow=10.0.0.0/8", DOMAIN + " scrimp.filters.0.allow=192.0.2.1");
 
-        assertThat(read.applications().get(0).config().options().settings()).contains("192.0.2.1");
+        assertThat(read.applications().get(0).config().application().options().settings())
+                .contains("192.0.2.1");
     }
 }

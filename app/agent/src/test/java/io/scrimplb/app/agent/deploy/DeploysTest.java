@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.agent.deploy.DeployStatus.State;
 import io.scrimplb.app.agent.deploy.Deploys.Signal;
-import io.scrimplb.app.core.config.ApplicationConfig;
 import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Both kinds of deploy, in simulated time. */
 class DeploysTest {
-    private static final ApplicationConfig BLOG = SimulatedHost.application("blog", 3000, Optional.empty());
+    private static final ApplicationDefinition BLOG = SimulatedHost.application("blog", 3000, Optional.empty());
     private static final Duration MOMENT = Duration.ofSeconds(2);
     private static final Duration STEP = Duration.ofMillis(50);
 
@@ -212,7 +212,7 @@ class DeploysTest {
         assertFailed(
                 follow(DeployRequest.TIMEOUT.plus(MOMENT)),
                 "port 3001 is not healthy after 60 s (GET / answered 503); blog stays at port 3000");
-        assertThat(host.announced()).containsExactly(BLOG.toApplication());
+        assertThat(host.announced()).containsExactly(BLOG.application());
     }
 
     @Test
@@ -224,7 +224,7 @@ class DeploysTest {
         assertThat(host.serving()).containsExactly("3000");
 
         assertFailed(follow(Deploy.ANSWER), "healthy here, but not for lb2");
-        assertThat(host.announced()).containsExactly(BLOG.toApplication());
+        assertThat(host.announced()).containsExactly(BLOG.application());
     }
 
     @Test
@@ -261,7 +261,7 @@ class DeploysTest {
         restartWith(BLOG);
         assertThat(host.serving()).containsExactly("3001 2.0.0");
 
-        host.define(BLOG.as(Optional.of("2.0.1"), 50, BLOG.options()));
+        host.define(BLOG.withApplication(BLOG.application().withVersion("2.0.1").withWeight(50)));
         assertThat(host.serving()).as("other edits keep the target").containsExactly("3001 2.0.1");
 
         host.define(SimulatedHost.application("blog", 3005, Optional.empty()));
@@ -379,7 +379,7 @@ class DeploysTest {
                 .rollout();
     }
 
-    private void restartWith(ApplicationConfig... applications) {
+    private void restartWith(ApplicationDefinition... applications) {
         disk.runDue();
         files.ifPresent(SavedStates::close);
         disk = new ManualWorker();

@@ -2,15 +2,13 @@ package io.scrimplb.app.agent.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.ApplicationUsage;
 import io.scrimplb.membership.ApplicationUsage.EndpointRole;
 import io.scrimplb.membership.ApplicationUsage.OfEndpoint;
@@ -69,11 +67,11 @@ final class SimulatedHost implements ApplicationHost, Service {
     Map<String, HoldMode> modes = Map.of();
     Set<String> failedToStart = Set.of();
 
-    private Map<String, List<ApplicationConfig>> defined = Map.of();
+    private Map<String, List<ApplicationDefinition>> defined = Map.of();
     private Overlay overlay = Overlay.NONE;
     private final Map<String, Map<String, ApplicationUsage>> answers = new HashMap<>();
 
-    SimulatedHost(Optional<SavedState> file, ApplicationConfig... applications) {
+    SimulatedHost(Optional<SavedState> file, ApplicationDefinition... applications) {
         deploys = new Deploys(this, (name, sleep) -> Optional.of(this), file, worker, worker::nanoTime);
         deploys.open(context);
         deploys.start();
@@ -81,24 +79,12 @@ final class SimulatedHost implements ApplicationHost, Service {
         define(applications);
     }
 
-    static ApplicationConfig application(String name, int port, Optional<SleepConfig> sleep) {
-        return new ApplicationConfig(
-                name,
-                Optional.empty(),
-                port,
-                ApplicationProtocol.HTTP,
-                List.of(),
-                List.of("/"),
-                Optional.empty(),
-                100,
-                ApplicationOptions.NONE,
-                Optional.empty(),
-                Optional.empty(),
-                sleep);
+    static ApplicationDefinition application(String name, int port, Optional<SleepConfig> sleep) {
+        return new ApplicationDefinition(Application.named(name).withPort(port), Optional.empty(), sleep, List.of());
     }
 
-    void define(ApplicationConfig... applications) {
-        defined = Stream.of(applications).collect(Collectors.groupingBy(ApplicationConfig::name));
+    void define(ApplicationDefinition... applications) {
+        defined = Stream.of(applications).collect(Collectors.groupingBy(ApplicationDefinition::name));
         deploys.definitionsChanged();
         worker.runDue();
     }
@@ -115,7 +101,7 @@ final class SimulatedHost implements ApplicationHost, Service {
 
     List<Application> announced() {
         return overlay.apply(defined).announced().stream()
-                .map(ApplicationConfig::toApplication)
+                .map(ApplicationDefinition::application)
                 .toList();
     }
 
@@ -174,7 +160,7 @@ final class SimulatedHost implements ApplicationHost, Service {
     }
 
     @Override
-    public Map<String, List<ApplicationConfig>> defined() {
+    public Map<String, List<ApplicationDefinition>> defined() {
         return defined;
     }
 
@@ -189,11 +175,11 @@ final class SimulatedHost implements ApplicationHost, Service {
     }
 
     @Override
-    public Optional<Application> resolved(ApplicationConfig endpoint) {
+    public Optional<Application> resolved(ApplicationDefinition endpoint) {
         Overlay.Result result = overlay.apply(defined);
         return Stream.concat(result.announced().stream(), result.hidden().stream())
-                .map(ApplicationConfig::toApplication)
-                .filter(one -> one.identity().equals(endpoint.toApplication().identity()))
+                .map(ApplicationDefinition::application)
+                .filter(one -> one.identity().equals(endpoint.application().identity()))
                 .findFirst();
     }
 

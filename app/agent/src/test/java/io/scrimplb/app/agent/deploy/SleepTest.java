@@ -3,7 +3,7 @@ package io.scrimplb.app.agent.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.config.AllowedDirs;
-import io.scrimplb.app.core.config.ApplicationConfig;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.SleepConfig;
@@ -21,7 +21,7 @@ class SleepTest {
     private static final Duration IDLE = Duration.ofMinutes(5);
     private static final Duration MOMENT = Duration.ofSeconds(3);
     private static final Optional<SleepConfig> SLEEP = Optional.of(new SleepConfig(IDLE, Optional.of("blog.service")));
-    private static final ApplicationConfig BLOG = SimulatedHost.application("blog", 3000, SLEEP);
+    private static final ApplicationDefinition BLOG = SimulatedHost.application("blog", 3000, SLEEP);
 
     private SimulatedHost host = new SimulatedHost(Optional.empty(), BLOG);
 
@@ -53,7 +53,7 @@ class SleepTest {
                 AllowedDirs.ANY);
         host = new SimulatedHost(Optional.empty());
         host.running = false;
-        host.define(BLOG.at(Application.NO_PORT, Optional.of(files), Optional.empty()));
+        host.define(BLOG.at(files));
 
         host.pass(IDLE);
 

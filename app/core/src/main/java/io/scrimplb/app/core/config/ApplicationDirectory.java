@@ -79,14 +79,14 @@ public final class ApplicationDirectory {
      * @param problems errors in files that were skipped, and missing error pages
      * @param warnings warnings, one line each
      * @param outdated the applications that go on although their file has a problem, by that file
-     * @param closed the routes of the definitions that were skipped, as in {@link ApplicationConfig#closed}
+     * @param closed the routes of the definitions that were skipped, as in {@link ApplicationDefinition#closed}
      */
     public record Reading(
-            List<ApplicationConfig> applications,
+            List<ApplicationDefinition> applications,
             List<ConfigProblem> problems,
             List<String> warnings,
             Map<String, List<String>> outdated,
-            List<ApplicationConfig> closed) {
+            List<ApplicationDefinition> closed) {
         public Reading {
             closed = List.copyOf(closed);
             applications = List.copyOf(applications);
@@ -95,7 +95,7 @@ public final class ApplicationDirectory {
             outdated = Map.copyOf(outdated);
         }
 
-        public Reading(List<ApplicationConfig> applications, List<ConfigProblem> problems, List<String> warnings) {
+        public Reading(List<ApplicationDefinition> applications, List<ConfigProblem> problems, List<String> warnings) {
             this(applications, problems, warnings, Map.of(), List.of());
         }
 
@@ -121,14 +121,14 @@ public final class ApplicationDirectory {
             List<Located> applications,
             List<ConfigProblem> problems,
             List<String> warnings,
-            List<ApplicationConfig> closed) {
+            List<ApplicationDefinition> closed) {
         FileReading withoutText() {
             return new FileReading(file, "", named, applications, problems, warnings, closed);
         }
     }
 
     /** An application, and where its name was written. */
-    record Located(ApplicationConfig application, ValueOrigin origin, String path) {
+    record Located(ApplicationDefinition application, ValueOrigin origin, String path) {
         /** One for each endpoint. */
         static List<Located> of(Values values, AllowedDirs allowed) {
             return ApplicationSchema.toConfigs(values, allowed).stream()
@@ -287,7 +287,7 @@ public final class ApplicationDirectory {
         decoded.forEach(values -> SleepSchema.checkAllowed(values, allowedUnits, problems));
         if (!problems.isEmpty()) {
             String fileName = String.valueOf(file.getFileName());
-            List<ApplicationConfig> closed = UnreadableDefinitions.in(
+            List<ApplicationDefinition> closed = UnreadableDefinitions.in(
                     source.orElse(""), DocumentParser.isYaml(name), fileName.replaceFirst("\\.scrimp\\.[a-z]+$", ""));
             return new FileReading(file, "", List.of(), List.of(), problems.list(), List.of(), closed);
         }
@@ -310,10 +310,10 @@ public final class ApplicationDirectory {
             Collection<FileReading> readings, List<ConfigProblem> listingProblems, List<String> listingNotes) {
         List<ConfigProblem> problems = new ArrayList<>(listingProblems);
         List<String> warnings = new ArrayList<>(listingNotes);
-        List<ApplicationConfig> applications = new ArrayList<>();
+        List<ApplicationDefinition> applications = new ArrayList<>();
         Map<String, List<Located>> byName = new HashMap<>();
         Map<String, List<String>> outdated = new HashMap<>();
-        List<ApplicationConfig> closed = new ArrayList<>();
+        List<ApplicationDefinition> closed = new ArrayList<>();
         for (FileReading reading : readings) {
             closed.addAll(reading.closed());
             if (!reading.problems().isEmpty() && !reading.applications().isEmpty()) {

@@ -61,7 +61,7 @@ public record ApplicationFlag(
      *
      * @throws IllegalArgumentException if it is invalid; the message is one line
      */
-    public ApplicationConfig toConfig() {
+    public ApplicationDefinition toConfig() {
         ProblemList problems = new ProblemList();
         Optional<Values> values = new SchemaReader(problems, (key, siblings) -> key.type())
                 .read(ApplicationSchema.APPLICATION, toNode(new ValueOrigin.Flag(name)), "");

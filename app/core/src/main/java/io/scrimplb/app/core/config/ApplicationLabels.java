@@ -49,11 +49,11 @@ public final class ApplicationLabels {
     }
 
     /** @param labels without {@code scrimp.} */
-    public static ApplicationConfig read(String container, Map<String, String> labels) throws ConfigException {
+    public static ApplicationDefinition read(String container, Map<String, String> labels) throws ConfigException {
         return new ApplicationLabels(container).read(labels);
     }
 
-    private ApplicationConfig read(Map<String, String> labels) throws ConfigException {
+    private ApplicationDefinition read(Map<String, String> labels) throws ConfigException {
         SortedMap<String, String> plain = new TreeMap<>();
         labels.forEach((label, value) -> {
             String key = label.replaceAll("\\[([0-9]+)]", ".$1");
@@ -76,7 +76,7 @@ public final class ApplicationLabels {
         });
         ConfigNode root = node(TYPE, plain, ROOT);
         Optional<Values> read = problems.isEmpty()
-                ? new SchemaReader(problems, AnnouncedApplication::typeOf).read(TYPE, root, ROOT)
+                ? new SchemaReader(problems, AnnouncementRequest::typeOf).read(TYPE, root, ROOT)
                 : Optional.empty();
         read.ifPresent(values -> new ConfigChecks(problems).checkApplications(List.of(values)));
         if (!problems.isEmpty() || read.isEmpty()) {

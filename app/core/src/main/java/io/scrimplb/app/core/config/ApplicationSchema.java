@@ -19,7 +19,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -164,25 +163,34 @@ final class ApplicationSchema {
     private ApplicationSchema() {}
 
     /** One for each endpoint. */
-    static List<ApplicationConfig> toConfigs(Values values, AllowedDirs allowed) {
+    static List<ApplicationDefinition> toConfigs(Values values, AllowedDirs allowed) {
         return LocalTargetSchema.atEachAddress(toConfig(values, allowed), values, allowed);
     }
 
-    /** Without its {@code address}. */
-    static ApplicationConfig toConfig(Values values, AllowedDirs allowed) {
-        return new ApplicationConfig(
-                ApplicationVersion.nameIn(values.need(NAME)),
-                values.find(LISTEN_PORT),
-                values.find(APPLICATION_PORT).orElse(Application.NO_PORT),
-                values.need(PROTOCOL),
-                values.need(DOMAINS),
-                paths(values),
-                values.find(VERSION).or(() -> ApplicationVersion.versionIn(values.need(NAME))),
-                values.need(WEIGHT),
-                options(values),
-                LocalTargetSchema.toTarget(values, allowed),
-                Optional.empty(),
-                SleepSchema.toConfig(values));
+    /** Reads the definition of an application on a backend, without its {@code address}. The name may end in a version. */
+    static ApplicationDefinition toConfig(Values values, AllowedDirs allowed) {
+        ApplicationDefinition written = toDefinition(values, allowed);
+        String version = values.find(VERSION)
+                .or(() -> ApplicationVersion.versionIn(written.name()))
+                .orElse(null);
+        return written.withApplication(written.application()
+                .withName(ApplicationVersion.nameIn(written.name()))
+                .withVersion(version));
+    }
+
+    /** Reads an application or a static backend as it is written, without its addresses. */
+    static ApplicationDefinition toDefinition(Values values, AllowedDirs allowed) {
+        Application application = Application.named(values.need(NAME))
+                .withProtocol(values.need(PROTOCOL))
+                .withDomains(values.need(DOMAINS))
+                .withPaths(paths(values))
+                .withListenPort(values.find(LISTEN_PORT).orElse(null))
+                .withPort(values.find(APPLICATION_PORT).orElse(Application.NO_PORT))
+                .withVersion(values.find(VERSION).orElse(null))
+                .withWeight(values.need(WEIGHT))
+                .withOptions(options(values));
+        return new ApplicationDefinition(
+                application, LocalTargetSchema.toTarget(values, allowed), SleepSchema.toConfig(values), List.of());
     }
 
     /** An empty list means the same as an absent one: all paths. */

@@ -3,7 +3,6 @@ package io.scrimplb.app.core.config;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ScalarTypes;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.NamedEndpoint;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -45,10 +44,10 @@ public final class ApplicationTarget {
     }
 
     /** The target of an endpoint; the name of a container. */
-    public static String of(ApplicationConfig endpoint) {
+    public static String of(ApplicationDefinition endpoint) {
         return endpoint.local()
                 .map(LocalTarget::label)
-                .orElseGet(() -> endpoint.toApplication().endpointName());
+                .orElseGet(() -> endpoint.application().endpointName());
     }
 
     /**
@@ -56,12 +55,12 @@ public final class ApplicationTarget {
      *
      * @throws IllegalArgumentException if the target is invalid, or does not fit the application
      */
-    public static ApplicationConfig move(ApplicationConfig application, String text) {
+    public static ApplicationDefinition move(ApplicationDefinition application, String text) {
         String target = parse(text);
         if (target.startsWith(LocalTargetSchema.UNIX)) {
             Path socket = Path.of(target.substring(LocalTargetSchema.UNIX.length()));
             AllowedDirs allowed = application.local().map(LocalTarget::allowed).orElse(AllowedDirs.ANY);
-            return onDisk(application, new LocalTarget.UnixSocket(socket, allowed.with(socket)));
+            return application.at(new LocalTarget.UnixSocket(socket, allowed.with(socket)));
         }
         if (target.startsWith("/")) {
             if (!(application.local().orElse(null) instanceof LocalTarget.Directory before)) {
@@ -70,26 +69,14 @@ public final class ApplicationTarget {
             }
             // Whoever may write the definition chooses the address of php-fpm, so that must not get more rights.
             AllowedDirs allowed = before.allowed().with(Path.of(target));
-            return onDisk(
-                    application,
-                    new LocalTarget.Directory(
-                            Path.of(target),
-                            before.index(),
-                            before.fallback(),
-                            before.listing(),
-                            before.php(),
-                            allowed));
+            return application.at(new LocalTarget.Directory(
+                    Path.of(target), before.index(), before.fallback(), before.listing(), before.php(), allowed));
         }
         int colon = target.lastIndexOf(':');
         int port = Integer.parseInt(target.substring(colon + 1));
-        Optional<NamedEndpoint> host = colon < 0
-                ? Optional.empty()
-                : Optional.of(
-                        NamedEndpoint.of(target, target.substring(0, colon).replaceAll("[\\[\\]]", "")));
-        return application.at(port, Optional.empty(), host);
-    }
-
-    private static ApplicationConfig onDisk(ApplicationConfig application, LocalTarget target) {
-        return application.at(Application.NO_PORT, Optional.of(target), Optional.empty());
+        NamedEndpoint host = colon < 0
+                ? null
+                : NamedEndpoint.of(target, target.substring(0, colon).replaceAll("[\\[\\]]", ""));
+        return application.at(port, host);
     }
 }

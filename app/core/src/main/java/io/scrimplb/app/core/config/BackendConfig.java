@@ -22,7 +22,7 @@ public record BackendConfig(
         List<Path> allowedDirs,
         List<String> allowedUnits,
         Duration drain,
-        List<ApplicationConfig> applications,
+        List<ApplicationDefinition> applications,
         Optional<TunnelMode> configuredTunnel,
         Optional<DockerConfig> docker) {
     public BackendConfig {

@@ -71,17 +71,18 @@ public final class ConfigWarnings {
      * One line for each {@code auth} of these applications that cannot use its login. It is for a check in advance: a running load balancer
      * reports that itself. A file that is not a load balancer's cannot know the logins, so its line says what they have to be.
      */
-    public static List<String> ofLogins(ScrimpConfig config, List<ApplicationConfig> applications) {
+    public static List<String> ofLogins(ScrimpConfig config, List<ApplicationDefinition> applications) {
         List<LoginConfig> logins = config.loadBalancer().logins();
         boolean knowsLogins = config.role().map(Role.LOAD_BALANCER::equals).orElse(!logins.isEmpty());
         Set<String> lines = new LinkedHashSet<>();
-        for (ApplicationConfig application : applications) {
+        for (ApplicationDefinition application : applications) {
             List<FilterSpec> filters = ApplicationDefaults.BUILT_IN
-                    .of(application.name(), application.options().settings(), refusal -> {})
+                    .of(application.name(), application.application().options().settings(), refusal -> {})
                     .map(ApplicationSettings::filters)
                     .orElse(List.of());
-            List<String> found =
-                    knowsLogins ? LoginMisfit.among(filters, application.domains(), logins) : loginsElsewhere(filters);
+            List<String> found = knowsLogins
+                    ? LoginMisfit.among(filters, application.application().domains(), logins)
+                    : loginsElsewhere(filters);
             found.forEach(line -> lines.add("application " + application.name() + ": " + line));
         }
         return List.copyOf(lines);

@@ -36,7 +36,7 @@ public record LoadBalancerConfig(
         Transport transport,
         List<AddressRange> trustedProxies,
         List<AddressRange> identityProxies,
-        List<StaticBackendConfig> staticBackends,
+        List<ApplicationDefinition> staticBackends,
         Limits limits,
         Timeouts timeouts,
         List<LoginConfig> logins,

@@ -348,17 +348,7 @@ final class LoadBalancerSchema {
                 values.need(HTTP3));
     }
 
-    static StaticBackendConfig staticBackend(Values values) {
-        return new StaticBackendConfig(
-                values.need(ApplicationSchema.NAME),
-                values.need(ADDRESSES),
-                values.find(ApplicationSchema.LISTEN_PORT),
-                values.need(ApplicationSchema.PROTOCOL),
-                values.need(ApplicationSchema.DOMAINS),
-                ApplicationSchema.paths(values),
-                values.find(ApplicationSchema.VERSION),
-                values.need(ApplicationSchema.WEIGHT),
-                ApplicationSchema.options(values),
-                LocalTargetSchema.toTarget(values, AllowedDirs.ANY));
+    static ApplicationDefinition staticBackend(Values values) {
+        return ApplicationSchema.toDefinition(values, AllowedDirs.ANY).withAddresses(values.need(ADDRESSES));
     }
 }

@@ -13,7 +13,6 @@ import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.NamedEndpoint;
 import java.net.InetSocketAddress;
@@ -206,16 +205,16 @@ final class LocalTargetSchema {
     }
 
     /** One endpoint for each address, or the application as it is if it has none. */
-    static List<ApplicationConfig> atEachAddress(ApplicationConfig application, Values values, AllowedDirs allowed) {
-        List<ApplicationConfig> endpoints = new ArrayList<>();
+    static List<ApplicationDefinition> atEachAddress(
+            ApplicationDefinition application, Values values, AllowedDirs allowed) {
+        List<ApplicationDefinition> endpoints = new ArrayList<>();
         for (SocketAddress address : values.find(ADDRESS).orElse(List.of())) {
             if (address instanceof InetSocketAddress host) {
                 String name = new HostPort(host.getHostString(), host.getPort()).toString();
-                endpoints.add(application.at(
-                        host.getPort(), Optional.empty(), Optional.of(NamedEndpoint.of(name, host.getHostString()))));
+                endpoints.add(application.at(host.getPort(), NamedEndpoint.of(name, host.getHostString())));
             } else {
                 LocalTarget socket = new LocalTarget.UnixSocket(((UnixDomainSocketAddress) address).getPath(), allowed);
-                endpoints.add(application.at(Application.NO_PORT, Optional.of(socket), Optional.empty()));
+                endpoints.add(application.at(socket));
             }
         }
         return endpoints.isEmpty() ? List.of(application) : endpoints;

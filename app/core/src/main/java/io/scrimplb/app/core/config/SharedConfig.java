@@ -27,7 +27,7 @@ public record SharedConfig(
         SettingsDocument defaults,
         Map<String, ApplicationOverride> applications,
         Map<String, AdminState> members,
-        List<StaticBackendConfig> staticBackends,
+        List<ApplicationDefinition> staticBackends,
         Optional<String> acmeEmail) {
     public static final SharedConfig EMPTY =
             new SharedConfig(SettingsDocument.NONE, Map.of(), Map.of(), List.of(), Optional.empty());
@@ -75,8 +75,8 @@ public record SharedConfig(
     }
 
     /** The static backends that differ from those of an earlier configuration. */
-    public Difference<StaticBackendConfig> staticBackendsSince(SharedConfig before) {
-        return Difference.by(StaticBackendConfig::name, before.staticBackends, staticBackends);
+    public Difference<ApplicationDefinition> staticBackendsSince(SharedConfig before) {
+        return Difference.by(ApplicationDefinition::name, before.staticBackends, staticBackends);
     }
 
     /** The tenants to which operators have given names, by name. */

@@ -43,7 +43,7 @@ public final class SharedConfigReader {
 
     private final SortedMap<String, List<ConfigProblem>> problems;
     private final Map<String, AdminState> members;
-    private final List<StaticBackendConfig> staticBackends;
+    private final List<ApplicationDefinition> staticBackends;
     private Map<String, ApplicationOverride> applications;
     private SettingsDocument defaults;
     private Optional<String> acmeEmail;
@@ -96,7 +96,7 @@ public final class SharedConfigReader {
             }
             case DocumentSchema.MEMBERS -> members.remove(name);
             case DocumentSchema.STATIC_BACKENDS -> {
-                int at = StaticBackendConfig.find(staticBackends, name);
+                int at = ApplicationDefinition.find(staticBackends, name);
                 if (at >= 0) {
                     staticBackends.remove(at);
                 }
@@ -173,8 +173,8 @@ public final class SharedConfigReader {
             default -> {
                 checks.checkStaticBackends(List.of(values));
                 if (found.isEmpty()) {
-                    StaticBackendConfig backend = LoadBalancerSchema.staticBackend(values);
-                    staticBackends.add(-StaticBackendConfig.find(staticBackends, backend.name()) - 1, backend);
+                    ApplicationDefinition backend = LoadBalancerSchema.staticBackend(values);
+                    staticBackends.add(-ApplicationDefinition.find(staticBackends, backend.name()) - 1, backend);
                 }
             }
         }

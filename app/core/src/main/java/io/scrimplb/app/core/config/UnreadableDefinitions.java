@@ -7,7 +7,6 @@ import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.Suggestion;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.proxy.spec.PathPrefix;
@@ -82,7 +81,7 @@ public final class UnreadableDefinitions {
 
     private final String defaultName;
     private final Deque<Level> levels = new ArrayDeque<>();
-    private final List<ApplicationConfig> found = new ArrayList<>();
+    private final List<ApplicationDefinition> found = new ArrayList<>();
 
     // Of the application that is being read.
     private final Set<String> domains = new LinkedHashSet<>();
@@ -103,9 +102,9 @@ public final class UnreadableDefinitions {
      *
      * @param yaml whether the indentation matters
      * @param defaultName for applications without a valid name
-     * @return {@linkplain ApplicationConfig#closed closed} applications, each with at least one domain or path
+     * @return {@linkplain ApplicationDefinition#closed closed} applications, each with at least one domain or path
      */
-    public static List<ApplicationConfig> in(String text, boolean yaml, String defaultName) {
+    public static List<ApplicationDefinition> in(String text, boolean yaml, String defaultName) {
         UnreadableDefinitions reader = new UnreadableDefinitions(defaultName);
         reader.read(text, yaml);
         reader.endApplication();
@@ -116,9 +115,9 @@ public final class UnreadableDefinitions {
      * Reads the labels of a container.
      *
      * @param labels without {@code scrimp.}
-     * @return a {@linkplain ApplicationConfig#closed closed} application, which has the root of any host if no route can be made out
+     * @return a {@linkplain ApplicationDefinition#closed closed} application, which has the root of any host if no route can be made out
      */
-    public static ApplicationConfig inLabels(Map<String, String> labels, String name) {
+    public static ApplicationDefinition inLabels(Map<String, String> labels, String name) {
         UnreadableDefinitions reader = new UnreadableDefinitions(name);
         reader.read(
                 labels.entrySet().stream()
@@ -282,28 +281,22 @@ public final class UnreadableDefinitions {
         return domain.contains(".") || domain.equals("localhost");
     }
 
-    private ApplicationConfig application() {
+    private ApplicationDefinition application() {
         boolean incomplete = skippedDomain || (mayHaveDomain && domains.isEmpty());
         Stream<String> closed = incomplete && paths.stream().anyMatch(path -> !path.equals("/"))
                 ? Stream.concat(
                         Stream.of(Application.UNKNOWN_DOMAIN),
                         domains.stream().filter(UnreadableDefinitions::isWholeDomain))
                 : domains.stream();
-        return new ApplicationConfig(
-                        name.orElse(defaultName),
-                        listenPort,
-                        Application.NO_PORT,
-                        protocol.orElse(ApplicationProtocol.HTTP),
-                        closed.distinct().limit(WireLimits.DOMAINS).toList(),
-                        paths.isEmpty()
-                                ? List.of("/")
-                                : paths.stream().limit(WireLimits.PATHS).toList(),
-                        Optional.empty(),
-                        0,
-                        ApplicationOptions.NONE,
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty())
+        return ApplicationDefinition.of(Application.named(name.orElse(defaultName))
+                        .withProtocol(protocol.orElse(ApplicationProtocol.HTTP))
+                        .withDomains(closed.distinct().limit(WireLimits.DOMAINS).toList())
+                        .withPaths(
+                                paths.isEmpty()
+                                        ? List.of("/")
+                                        : paths.stream().limit(WireLimits.PATHS).toList())
+                        .withListenPort(listenPort.orElse(null))
+                        .withWeight(0))
                 .closed();
     }
 }

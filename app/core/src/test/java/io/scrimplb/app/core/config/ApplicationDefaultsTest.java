@@ -63,13 +63,13 @@ final class ApplicationDefaultsTest {
 
     @Test
     void whatABackendReadsFromItsFileArrivesAtTheLoadBalancer() throws Exception {
-        ApplicationConfig application = config(
+        ApplicationDefinition application = config(
                         "{\"backend-config\": {\"applications\": [{\"name\": \"shop\", \"application-port\": 80, " + ALL
                                 + "}]}}")
                 .backend()
                 .applications()
                 .get(0);
-        Application announced = application.toApplication();
+        Application announced = application.application();
 
         ApplicationSettings settings = read(String.valueOf(announced.options().settings()));
 
@@ -107,7 +107,7 @@ final class ApplicationDefaultsTest {
         List<String> announced = names(ApplicationSchema.APPLICATION.keys());
         announced.remove("application-port");
 
-        StaticBackendConfig backend = config("{\"load-balancer-config\": {\"static-backends\": [{\"name\": \"shop\","
+        ApplicationDefinition backend = config("{\"load-balancer-config\": {\"static-backends\": [{\"name\": \"shop\","
                         + " \"addresses\": \"10.0.0.7:80\", \"version\": \"3\", " + ALL + "}]}}")
                 .loadBalancer()
                 .staticBackends()
@@ -120,8 +120,10 @@ final class ApplicationDefaultsTest {
                 .containsAll(announced.stream()
                         .filter(key -> !List.of("sleep-after", "unit").contains(key))
                         .toList());
-        assertThat(backend.version()).contains("3");
-        assertThat(read(String.valueOf(backend.options().settings())).queue().maxInFlight())
+        assertThat(backend.application().version()).isEqualTo("3");
+        assertThat(read(String.valueOf(backend.application().options().settings()))
+                        .queue()
+                        .maxInFlight())
                 .isEqualTo(7);
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
 import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.membership.Application;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +27,8 @@ class ApplicationDirectoryTest {
 
         assertThat(reading.problems()).isEmpty();
         assertThat(reading.applications())
-                .extracting(application -> application.name() + application.applicationPort())
+                .extracting(application ->
+                        application.name() + application.application().applicationPort())
                 .containsExactly("one1", "two2", "three3");
     }
 
@@ -38,7 +40,9 @@ class ApplicationDirectoryTest {
 
         ApplicationDirectory.Reading reading = read();
 
-        assertThat(reading.applications()).extracting(ApplicationConfig::name).containsExactly("three");
+        assertThat(reading.applications())
+                .extracting(ApplicationDefinition::name)
+                .containsExactly("three");
         assertThat(lines(reading))
                 .satisfiesExactly(
                         line -> assertThat(line).isEqualTo("a.scrimp.json:1:1 application-port: is required"),
@@ -57,7 +61,9 @@ class ApplicationDirectoryTest {
 
         ApplicationDirectory.Reading reading = read();
 
-        assertThat(reading.applications()).extracting(ApplicationConfig::name).containsExactly("two");
+        assertThat(reading.applications())
+                .extracting(ApplicationDefinition::name)
+                .containsExactly("two");
         assertThat(lines(reading))
                 .singleElement()
                 .asString()
@@ -73,7 +79,8 @@ class ApplicationDirectoryTest {
         ApplicationDirectory.Reading reading = read();
 
         assertThat(reading.applications())
-                .extracting(ApplicationConfig::applicationPort)
+                .extracting(ApplicationDefinition::application)
+                .extracting(Application::applicationPort)
                 .containsExactly(1);
         assertThat(lines(reading))
                 .containsExactly(
@@ -149,7 +156,8 @@ class ApplicationDirectoryTest {
 
         assertThat(read().applications())
                 .singleElement()
-                .satisfies(application -> assertThat(application.version()).contains("${PATH}"));
+                .satisfies(application ->
+                        assertThat(application.application().version()).isEqualTo("${PATH}"));
     }
 
     @Test
@@ -160,7 +168,9 @@ class ApplicationDirectoryTest {
         Files.createSymbolicLink(directory.resolve("a.scrimp.json"), Path.of("..data", "a.scrimp.json"));
 
         assertThat(read().problems()).isEmpty();
-        assertThat(read().applications()).extracting(ApplicationConfig::name).containsExactly("a");
+        assertThat(read().applications())
+                .extracting(ApplicationDefinition::name)
+                .containsExactly("a");
     }
 
     @Test
@@ -249,8 +259,9 @@ class ApplicationDirectoryTest {
 
         assertThat(read().applications())
                 .singleElement()
-                .satisfies(application ->
-                        assertThat(application.options().backendTls().ca()).isEqualTo(certificate));
+                .satisfies(application -> assertThat(
+                                application.application().options().backendTls().ca())
+                        .isEqualTo(certificate));
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.scrimplb.app.core.config.ApplicationDirectory.Reading;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.membership.Application;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +42,8 @@ class ApplicationDirectoryWatcherTest {
         for (int restart = 0; restart < 2; restart++) {
             ApplicationDirectory.Reading first = runUntil(state, () -> true);
             assertThat(first.applications())
-                    .extracting(ApplicationConfig::applicationPort)
+                    .extracting(ApplicationDefinition::application)
+                    .extracting(Application::applicationPort)
                     .containsExactly(1);
             assertThat(first.problems().toString()).contains("prot", "its last valid content stays in use");
         }
@@ -188,7 +190,7 @@ class ApplicationDirectoryWatcherTest {
     }
 
     private List<String> names() {
-        return last().applications().stream().map(ApplicationConfig::name).toList();
+        return last().applications().stream().map(ApplicationDefinition::name).toList();
     }
 
     private void write(String file, String name, int port) throws IOException {

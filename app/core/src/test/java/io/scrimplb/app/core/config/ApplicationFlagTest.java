@@ -38,13 +38,13 @@ class ApplicationFlagTest {
 
     @Test
     void readsPathsAndAHost() {
-        ApplicationConfig wiki = ApplicationFlag.parse("wiki=10.0.0.7:8082/https,a.test/wiki,b.test/wiki")
+        ApplicationDefinition wiki = ApplicationFlag.parse("wiki=10.0.0.7:8082/https,a.test/wiki,b.test/wiki")
                 .toConfig();
 
-        assertThat(wiki.domains()).containsExactly("a.test", "b.test");
-        assertThat(wiki.paths()).containsExactly("/wiki");
-        assertThat(wiki.toApplication().host()).isEqualTo("10.0.0.7");
-        assertThat(wiki.applicationPort()).isEqualTo(8082);
+        assertThat(wiki.application().domains()).containsExactly("a.test", "b.test");
+        assertThat(wiki.application().paths()).containsExactly("/wiki");
+        assertThat(wiki.application().host()).isEqualTo("10.0.0.7");
+        assertThat(wiki.application().applicationPort()).isEqualTo(8082);
     }
 
     @ParameterizedTest

@@ -15,7 +15,7 @@ final class ApplicationTargetTest {
         Path sites = Files.createDirectory(directory.resolve("sites"));
         Path secrets = Files.createDirectory(directory.resolve("secrets"));
         Files.writeString(sites.resolve("a.scrimp.yaml"), "{name: blog, files: " + sites.resolve("v1") + "}");
-        ApplicationConfig blog = new ApplicationDirectory(sites, List.of(sites), List.of())
+        ApplicationDefinition blog = new ApplicationDirectory(sites, List.of(sites), List.of())
                 .read()
                 .applications()
                 .get(0);
@@ -28,7 +28,7 @@ final class ApplicationTargetTest {
                 .isTrue();
     }
 
-    private static AllowedDirs allowed(ApplicationConfig application, String target) {
+    private static AllowedDirs allowed(ApplicationDefinition application, String target) {
         return ApplicationTarget.move(application, target).local().orElseThrow().allowed();
     }
 }

@@ -22,7 +22,7 @@ final class BalanceSchemaTest {
     @TempDir
     private Path directory;
 
-    private ApplicationConfig application(String keys) throws Exception {
+    private ApplicationDefinition application(String keys) throws Exception {
         return Loading.text(
                         directory,
                         "scrimp.json",
@@ -72,7 +72,7 @@ final class BalanceSchemaTest {
     @Test
     void theAnnouncementCarriesThePolicy() throws Exception {
         Application announced =
-                application("\"balance\": \"round-robin\", \"sticky\": true").toApplication();
+                application("\"balance\": \"round-robin\", \"sticky\": true").application();
 
         assertThat(ApplicationDefaults.BUILT_IN
                         .with(String.valueOf(announced.options().settings()), refusal -> {})

@@ -34,10 +34,10 @@ final class ClientAuthoritiesTest {
     void aBackendAnnouncesTheCertificatesOfAFileAndNotItsKey() throws Exception {
         Path file = Files.writeString(directory.resolve("ca.pem"), KEY + CERTIFICATE);
 
-        ApplicationConfig application =
+        ApplicationDefinition application =
                 backend(file).load().config().backend().applications().get(0);
 
-        assertThat(application.toApplication().options().settings()).doesNotContain("KEY", "ca.pem");
+        assertThat(application.application().options().settings()).doesNotContain("KEY", "ca.pem");
         assertThat(Loading.settings(application).filters())
                 .containsExactly(new ClientCertificateSpec(List.of(STAFF.certificate())));
     }
@@ -62,7 +62,7 @@ final class ClientAuthoritiesTest {
     void anAnnouncementCannotNameAFileOfTheLoadBalancer() throws Exception {
         Path file = Files.writeString(directory.resolve("ca.pem"), CERTIFICATE);
 
-        assertThatThrownBy(() -> AnnouncedApplication.read("a", application(file)))
+        assertThatThrownBy(() -> AnnouncementRequest.read("a", application(file)))
                 .hasMessageContaining("the certificates themselves");
         assertThat(ApplicationDefaults.BUILT_IN.with(
                         "{\"filters\": [{\"auth\": {\"client-ca\": \"" + file + "\"}}]}", refusal -> {}))

@@ -259,7 +259,7 @@ class ConfigLoaderTest {
 
     @Test
     void flagsAddApplicationsAndReplaceThoseWithTheSameName() throws Exception {
-        List<ApplicationConfig> applications = Loading.text(
+        List<ApplicationDefinition> applications = Loading.text(
                         directory,
                         "scrimp.json",
                         "{\"backend-config\": {\"applications\": [{\"name\": \"a\", \"application-port\": 1},"
@@ -276,9 +276,11 @@ class ConfigLoaderTest {
 
         assertThat(applications)
                 .extracting(application -> application.name()
-                        + application.applicationPort()
-                        + application.listenPort().map(port -> "@" + port).orElse("")
-                        + application.domains())
+                        + application.application().applicationPort()
+                        + Optional.ofNullable(application.application().listenPort())
+                                .map(port -> "@" + port)
+                                .orElse("")
+                        + application.application().domains())
                 .containsExactly("a1[]", "b3[]", "c4@8443[c.example.com]");
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
 import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.membership.Application;
 import io.scrimplb.testing.TestClock;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -66,7 +67,8 @@ class DirectoryScanTest {
 
         Files.writeString(directory.resolve("down.html"), "<p>back");
         assertThat(scan.scan().problems()).singleElement().asString().contains("ca.pem");
-        assertThat(scan.scan().applications().get(0).options().settings()).contains("<p>back");
+        assertThat(scan.scan().applications().get(0).application().options().settings())
+                .contains("<p>back");
     }
 
     @Test
@@ -284,7 +286,12 @@ class DirectoryScanTest {
     }
 
     private static String authorities(ApplicationDirectory.Reading reading) {
-        return reading.applications().get(0).options().backendTls().ca();
+        return reading.applications()
+                .get(0)
+                .application()
+                .options()
+                .backendTls()
+                .ca();
     }
 
     private Path appsWithOneFile() throws Exception {
@@ -296,7 +303,8 @@ class DirectoryScanTest {
 
     private static List<Integer> ports(ApplicationDirectory.Reading reading) {
         return reading.applications().stream()
-                .map(ApplicationConfig::applicationPort)
+                .map(ApplicationDefinition::application)
+                .map(Application::applicationPort)
                 .toList();
     }
 

@@ -51,8 +51,9 @@ final class ErrorPagesTest {
 
         LoadedConfig loaded = backend(application(page)).load();
 
-        ApplicationConfig application = loaded.config().backend().applications().get(0);
-        assertThat(ApplicationRules.broken(application.toApplication())).isEmpty();
+        ApplicationDefinition application =
+                loaded.config().backend().applications().get(0);
+        assertThat(ApplicationRules.broken(application.application())).isEmpty();
         assertThat(pages(Loading.settings(application).filters())).containsExactly(LARGE);
         assertThat(loaded.values()).allMatch(value -> value.text().length() < 200);
     }
@@ -137,7 +138,7 @@ final class ErrorPagesTest {
         Path page = Files.writeString(directory.resolve("502.html"), "<p>private");
         String large = "<p>" + "x".repeat(50_000);
 
-        assertThatThrownBy(() -> AnnouncedApplication.read("a", application(page)))
+        assertThatThrownBy(() -> AnnouncementRequest.read("a", application(page)))
                 .hasMessageContaining("the page itself");
         assertThat(SharedConfigReader.read(
                                 Map.of("applications", Map.of("a", "{\"error-pages\": {\"502\": \"" + page + "\"}}")))
@@ -145,7 +146,7 @@ final class ErrorPagesTest {
                 .singleElement()
                 .asString()
                 .contains("the page itself");
-        assertThat(pages(Loading.settings(AnnouncedApplication.read("a", application(large))
+        assertThat(pages(Loading.settings(AnnouncementRequest.read("a", application(large))
                                 .application())
                         .filters()))
                 .containsExactly(large);
@@ -153,12 +154,10 @@ final class ErrorPagesTest {
 
     @Test
     void pagesBeyondTheRoomOfATokenCostNoApplicationItsPlace() throws Exception {
-        Application large = AnnouncedApplication.read("a", application("<" + "x".repeat(59_900)))
-                .application()
-                .toApplication();
-        Application small = AnnouncedApplication.read("b", application("<p>").replace("\"a\"", "\"b\""))
-                .application()
-                .toApplication();
+        Application large = AnnouncementRequest.read("a", application("<" + "x".repeat(59_900)))
+                .application();
+        Application small = AnnouncementRequest.read("b", application("<p>").replace("\"a\"", "\"b\""))
+                .application();
         OwnAnnouncement own = new OwnAnnouncement(new WireCodec(), true);
 
         assertThat(own.announce(new Announcement(1, null, List.of(large, small)))

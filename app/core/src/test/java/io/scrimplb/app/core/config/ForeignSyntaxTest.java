@@ -36,7 +36,7 @@ final class ForeignSyntaxTest {
                 .singleElement()
                 .asString()
                 .contains(advice);
-        assertThatThrownBy(() -> AnnouncedApplication.read("a", "{\"port\": 80, " + keys + "}"))
+        assertThatThrownBy(() -> AnnouncementRequest.read("a", "{\"port\": 80, " + keys + "}"))
                 .hasMessageContaining(advice);
     }
 
@@ -125,7 +125,7 @@ final class ForeignSyntaxTest {
         String paths =
                 "\"paths\": [\"/~anna\", \"/c++\", \"/$metadata\", \"/v1/a:b\", \"/.well-known/\", \"/A_(b)\"], ";
 
-        assertThat(AnnouncedApplication.read("a", "{\"port\": 80, " + paths + header(value) + "}")
+        assertThat(AnnouncementRequest.read("a", "{\"port\": 80, " + paths + header(value) + "}")
                         .application()
                         .paths())
                 .hasSize(6);

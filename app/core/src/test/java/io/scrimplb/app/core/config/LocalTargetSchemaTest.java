@@ -58,7 +58,7 @@ final class LocalTargetSchemaTest {
                 "'address': 'unix:/s', 'port': 80"
             })
     void theAdminApiRefusesPathsInAnAnnouncement(String keys) {
-        assertThatThrownBy(() -> AnnouncedApplication.read("a", json("{" + keys + "}")))
+        assertThatThrownBy(() -> AnnouncementRequest.read("a", json("{" + keys + "}")))
                 .isInstanceOf(ConfigException.class);
     }
 
@@ -123,11 +123,12 @@ final class LocalTargetSchemaTest {
                 "'address': 'unix:@/s'",
                 "null");
         for (Map.Entry<String, String> each : announced.entrySet()) {
-            ApplicationConfig application = read(each.getKey(), directory, List.of(directory))
+            ApplicationDefinition application = read(each.getKey(), directory, List.of(directory))
                     .applications()
                     .get(0);
 
-            assertThat(String.valueOf(application.options().settings())).isEqualTo(json(each.getValue()));
+            assertThat(String.valueOf(application.application().options().settings()))
+                    .isEqualTo(json(each.getValue()));
         }
     }
 
@@ -143,7 +144,7 @@ final class LocalTargetSchemaTest {
                 .map(ApplicationFlag::parse)
                 .toList();
 
-        List<ApplicationConfig> applications = Loading.nothing()
+        List<ApplicationDefinition> applications = Loading.nothing()
                 .flags(new Overrides(List.of(), flags, Optional.empty(), Optional.empty()))
                 .load()
                 .config()
@@ -157,6 +158,6 @@ final class LocalTargetSchemaTest {
         assertThat(applications.get(1).local())
                 .contains(new LocalTarget.UnixSocket(Path.of("/run/b.sock"), AllowedDirs.ANY));
         assertThat(applications)
-                .allSatisfy(one -> assertThat(one.toApplication(1).toString()).doesNotContain("public", "b.sock"));
+                .allSatisfy(one -> assertThat(one.application().toString()).doesNotContain("public", "b.sock"));
     }
 }

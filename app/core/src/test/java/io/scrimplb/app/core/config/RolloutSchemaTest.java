@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.model.application.RolloutSettings;
+import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.spec.HashKey;
 import java.time.Duration;
 import java.util.List;
@@ -16,13 +17,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RolloutSchemaTest {
     @Test
     void theExampleOfAnApplicationIsRead() throws Exception {
-        ApplicationConfig application = read("catalog-2.4.1", """
+        Application application = read("catalog-2.4.1", """
                 "compatible-with": ["2.3.x"],
                 "rollout": {"gate": false, "prefer": "higher", "canary": "5%", "canary-key": "cookie:id", "pin": "header:X-Version",
                   "automatic": {"steps": ["10%", "100%"]}}""");
 
         assertThat(application.name()).isEqualTo("catalog");
-        assertThat(application.version()).contains("2.4.1");
+        assertThat(application.version()).isEqualTo("2.4.1");
         assertThat(application.options().compatibleWith()).containsExactly("2.3.x");
         assertThat(Loading.settings(application).rollout())
                 .isEqualTo(new RolloutSettings(
@@ -61,8 +62,8 @@ class RolloutSchemaTest {
         assertThat(settings.rollout().automatic().orElseThrow().steps()).containsExactly(1);
     }
 
-    private static ApplicationConfig read(String name, String keys) throws ConfigException {
-        return AnnouncedApplication.read(name, "{\"application-port\": 8081, " + keys + "}")
+    private static Application read(String name, String keys) throws ConfigException {
+        return AnnouncementRequest.read(name, "{\"application-port\": 8081, " + keys + "}")
                 .application();
     }
 }

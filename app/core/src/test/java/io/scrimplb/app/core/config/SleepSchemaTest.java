@@ -28,7 +28,9 @@ class SleepSchemaTest {
                 .satisfies(blog -> {
                     assertThat(blog.sleep())
                             .contains(new SleepConfig(Duration.ofMinutes(15), Optional.of("blog.service")));
-                    assertThat(blog.options().settings()).as("announced").isNull();
+                    assertThat(blog.application().options().settings())
+                            .as("announced")
+                            .isNull();
                 });
         assertRefused("sleep-after: 15m\nunit: sshd", "\"sshd.service\" is not in backend-config.allowed-units");
     }

@@ -32,7 +32,14 @@ class TlsChecksTest {
     }
 
     private ApplicationOptions options(String keys) throws ConfigException {
-        return application(keys).load().config().backend().applications().get(0).options();
+        return application(keys)
+                .load()
+                .config()
+                .backend()
+                .applications()
+                .get(0)
+                .application()
+                .options();
     }
 
     @Test
@@ -56,7 +63,7 @@ class TlsChecksTest {
                         .config()
                         .backend()
                         .applications())
-                .allMatch(one -> ApplicationRules.broken(one.toApplication()).isEmpty());
+                .allMatch(one -> ApplicationRules.broken(one.application()).isEmpty());
         assertThat(options("\"protocol\": \"h2c\"")).isEqualTo(ApplicationOptions.NONE);
     }
 

@@ -10,18 +10,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The keys that an application with the protocol udp can have. */
 final class UdpConfigTest {
-    private static AnnouncedApplication read(String keys) throws ConfigException {
-        return AnnouncedApplication.read(
+    private static AnnouncementRequest read(String keys) throws ConfigException {
+        return AnnouncementRequest.read(
                 "vpn", ("{'port': 53, 'protocol': 'udp', 'listen-port': 8053, " + keys + "}").replace('\'', '"'));
     }
 
     @Test
     void theFlagNamesProtocolAndBothPorts() {
-        ApplicationConfig vpn = ApplicationFlag.parse("vpn=51821/udp@51820").toConfig();
+        ApplicationDefinition vpn = ApplicationFlag.parse("vpn=51821/udp@51820").toConfig();
 
-        assertThat(vpn.protocol()).isEqualTo(ApplicationProtocol.UDP);
-        assertThat(vpn.applicationPort()).isEqualTo(51821);
-        assertThat(vpn.listenPort()).contains(51820);
+        assertThat(vpn.application().protocol()).isEqualTo(ApplicationProtocol.UDP);
+        assertThat(vpn.application().applicationPort()).isEqualTo(51821);
+        assertThat(vpn.application().listenPort()).isEqualTo(51820);
         assertThatThrownBy(() -> ApplicationFlag.parse("vpn=51820/udp"))
                 .hasMessageContaining("write vpn=51820/udp@PORT");
         assertThatThrownBy(() ->

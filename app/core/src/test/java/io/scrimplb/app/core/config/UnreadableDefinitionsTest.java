@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.wire.ApplicationRules;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -19,9 +20,12 @@ class UnreadableDefinitionsTest {
                 .collect(Collectors.joining("; "));
     }
 
-    private static String text(ApplicationConfig found) {
-        return found.name() + " " + found.domains() + " " + found.paths()
-                + found.listenPort().map(port -> " " + port).orElse("");
+    private static String text(ApplicationDefinition found) {
+        return found.name() + " " + found.application().domains() + " "
+                + found.application().paths()
+                + Optional.ofNullable(found.application().listenPort())
+                        .map(port -> " " + port)
+                        .orElse("");
     }
 
     @ParameterizedTest
@@ -127,8 +131,8 @@ class UnreadableDefinitionsTest {
             String text = random.ints(30, 0, words.length)
                     .mapToObj(i -> words[i] + (random.nextBoolean() ? " " : ""))
                     .collect(Collectors.joining());
-            for (ApplicationConfig found : UnreadableDefinitions.in(text, random.nextBoolean(), "a file")) {
-                assertThat(ApplicationRules.broken(found.toApplication()))
+            for (ApplicationDefinition found : UnreadableDefinitions.in(text, random.nextBoolean(), "a file")) {
+                assertThat(ApplicationRules.broken(found.application()))
                         .as(text)
                         .isEmpty();
             }

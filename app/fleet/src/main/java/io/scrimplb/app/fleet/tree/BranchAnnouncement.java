@@ -2,7 +2,7 @@ package io.scrimplb.app.fleet.tree;
 
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.routing.registry.ClosedPath;
-import io.scrimplb.app.routing.registry.ServedApplication;
+import io.scrimplb.app.routing.registry.ExportedUpstream;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
@@ -106,13 +106,13 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
      */
     public static BranchAnnouncement of(
             Member self,
-            List<ServedApplication> served,
+            List<ExportedUpstream> served,
             Map<ParentPorts.Key, Integer> ports,
             Map<EndpointName, Fitness> unfit) {
         List<Application> applications = new ArrayList<>();
         List<String> problems = new ArrayList<>();
         Map<String, String> programs = sharedPrograms(served);
-        for (ServedApplication application : served) {
+        for (ExportedUpstream application : served) {
             Consumer<String> problem = line -> problems.add("application " + application.name() + " " + line);
 
             List<String> path = path(application, self);
@@ -125,7 +125,7 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
                 problem.accept("has client-ca, but only the top of a tree can ask for a certificate, so the clients of"
                         + " the parents get 503: set that filter at the top instead");
             }
-            for (ServedApplication.Version version :
+            for (ExportedUpstream.Version version :
                     application.versions().stream().limit(Branch.MAX_VERSIONS).toList()) {
                 Integer port = ports.get(new ParentPorts.Key(application.name(), version.text()));
                 if (port == null) {
@@ -169,10 +169,10 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
      * The applications that lead to the same program as another one, each with a name for its group. Parents cannot tell by themselves,
      * because each application has a port of its own.
      */
-    private static Map<String, String> sharedPrograms(List<ServedApplication> served) {
+    private static Map<String, String> sharedPrograms(List<ExportedUpstream> served) {
         Map<String, String> firstUsers = new HashMap<>();
         Map<String, String> groups = new HashMap<>();
-        for (ServedApplication application : served) {
+        for (ExportedUpstream application : served) {
             String name = application.name();
             for (EndpointSpec endpoint : application.upstream().endpoints()) {
                 InetAddress host = endpoint.address().getAddress();
@@ -198,7 +198,7 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
      *
      * @param group see {@link #sharedPrograms}; null if the application has its program for itself
      */
-    private static ApplicationOptions.@Nullable Content content(ServedApplication application, @Nullable String group) {
+    private static ApplicationOptions.@Nullable Content content(ExportedUpstream application, @Nullable String group) {
         List<String> substitutes = ChildRewrites.describe(application.upstream(), WireLimits.PATH_CHARS);
         if (group == null && substitutes.isEmpty()) {
             return null;
@@ -207,7 +207,7 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
         return new ApplicationOptions.Content(UUID.nameUUIDFromBytes(program).toString(), substitutes);
     }
 
-    private static boolean needsClientCertificate(ServedApplication application) {
+    private static boolean needsClientCertificate(ExportedUpstream application) {
         return AuthSpec.protects(
                 application.upstream().filters().stream()
                         .filter(filter -> filter.unconditional() instanceof ClientCertificateSpec)
@@ -216,7 +216,7 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
     }
 
     /** The longest one, as {@link Branch#path} asks for. Of equal ones always the same. */
-    private static List<String> path(ServedApplication application, Member self) {
+    private static List<String> path(ExportedUpstream application, Member self) {
         List<String> path = new ArrayList<>(application.versions().stream()
                 .flatMap(version -> version.endpoints().stream())
                 .flatMap(endpoint -> Stream.ofNullable(endpoint.branch()))
@@ -229,14 +229,14 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
 
     /** Sums up the endpoints that are in the best state. Empty if none is in service. */
     private static Optional<Branch> branch(
-            ServedApplication application,
-            ServedApplication.Version version,
+            ExportedUpstream application,
+            ExportedUpstream.Version version,
             List<String> path,
             Map<EndpointName, Fitness> unfit) {
         if (version.endpoints().isEmpty()) {
             return Optional.of(new Branch(path, 1, RESPONDER_WEIGHT, Branch.State.FIT, application.tenant()));
         }
-        Map<Fitness, List<ServedApplication.Endpoint>> byFitness = version.endpoints().stream()
+        Map<Fitness, List<ExportedUpstream.Endpoint>> byFitness = version.endpoints().stream()
                 .collect(Collectors.groupingBy(endpoint -> unfit.getOrDefault(
                         new EndpointName(application.name(), endpoint.member(), Endpoint.label(endpoint.address())),
                         Fitness.FIT)));
@@ -246,7 +246,7 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
         }
         long endpoints = 0;
         long weight = 0;
-        for (ServedApplication.Endpoint endpoint : byFitness.getOrDefault(best, List.of())) {
+        for (ExportedUpstream.Endpoint endpoint : byFitness.getOrDefault(best, List.of())) {
             Branch below = endpoint.branch();
             endpoints += below == null ? 1 : below.endpoints();
             weight += endpoint.weight();
@@ -263,7 +263,7 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
     private record Routes(List<String> domains, List<String> paths) {}
 
     /** An announcement has the same paths on all its domains. To join different ones would claim routes that are not served. */
-    private static Optional<Routes> routes(ServedApplication application, Consumer<String> problem) {
+    private static Optional<Routes> routes(ExportedUpstream application, Consumer<String> problem) {
         if (application.onOtherPorts()) {
             problem.accept("has several listen ports, and only the routes of " + application.port()
                     + " are announced: give all its backends the same listen-port");
@@ -292,8 +292,8 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
     }
 
     private static Application announced(
-            ServedApplication application,
-            ServedApplication.Version version,
+            ExportedUpstream application,
+            ExportedUpstream.Version version,
             Routes routes,
             int port,
             Branch branch,
@@ -312,8 +312,8 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
     }
 
     private static ApplicationOptions options(
-            ServedApplication application,
-            ServedApplication.Version version,
+            ExportedUpstream application,
+            ExportedUpstream.Version version,
             ApplicationOptions.@Nullable Content content) {
         UpstreamSpec upstream = application.upstream();
         return new ApplicationOptions(

@@ -1,6 +1,6 @@
 package io.scrimplb.app.fleet.tree;
 
-import io.scrimplb.app.routing.registry.ServedApplication;
+import io.scrimplb.app.routing.registry.ExportedUpstream;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
@@ -61,7 +61,7 @@ public final class ParentPorts {
         private final int port;
 
         /** As it was last served; null if only an earlier run of this process served it. */
-        private @Nullable ServedApplication served;
+        private @Nullable ExportedUpstream served;
 
         /** Null while it is served. */
         private @Nullable Instant goneSince;
@@ -104,7 +104,7 @@ public final class ParentPorts {
      * @param fallback certificate for the case that the spec has none
      */
     public ProxySpec extend(
-            ProxySpec spec, List<ServedApplication> served, Supplier<CertificateSpec> fallback, Instant now) {
+            ProxySpec spec, List<ExportedUpstream> served, Supplier<CertificateSpec> fallback, Instant now) {
         assign(
                 served,
                 spec.listeners().stream().map(one -> one.address().getPort()).collect(Collectors.toSet()),
@@ -114,7 +114,7 @@ public final class ParentPorts {
         List<ListenerSpec> listeners = new ArrayList<>();
         List<RouteSpec> routes = new ArrayList<>(spec.routes());
         slots.forEach((key, slot) -> {
-            ServedApplication application = slot.served;
+            ExportedUpstream application = slot.served;
             if (application != null && slot.isOpen(now) && upstreams.contains(key.application())) {
                 listen(application, key.version(), slot.port, listeners, routes);
             }
@@ -139,7 +139,7 @@ public final class ParentPorts {
     }
 
     private void listen(
-            ServedApplication application,
+            ExportedUpstream application,
             String version,
             int port,
             List<ListenerSpec> listeners,
@@ -164,8 +164,8 @@ public final class ParentPorts {
         hosts.forEach(host -> routes.add(new RouteSpec(name, host, "/", application.name())));
     }
 
-    private void assign(List<ServedApplication> served, Set<Integer> ofClients, Instant now) {
-        Map<Key, ServedApplication> wanted = new LinkedHashMap<>();
+    private void assign(List<ExportedUpstream> served, Set<Integer> ofClients, Instant now) {
+        Map<Key, ExportedUpstream> wanted = new LinkedHashMap<>();
         served.forEach(application -> application.versions().stream()
                 .limit(Branch.MAX_VERSIONS)
                 .forEach(version -> wanted.put(new Key(application.name(), version.text()), application)));
@@ -178,7 +178,7 @@ public final class ParentPorts {
         slots.values().forEach(slot -> taken.add(slot.port));
         long room =
                 MAX_PORTS - wanted.keySet().stream().filter(slots::containsKey).count();
-        for (Map.Entry<Key, ServedApplication> each : wanted.entrySet()) {
+        for (Map.Entry<Key, ExportedUpstream> each : wanted.entrySet()) {
             Key key = each.getKey();
             if (!slots.containsKey(key) && room > 0) {
                 free(key, taken).ifPresent(port -> slots.put(key, new Slot(port)));

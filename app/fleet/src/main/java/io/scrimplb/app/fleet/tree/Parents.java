@@ -17,8 +17,8 @@ import io.scrimplb.app.fleet.config.ParentsConfig;
 import io.scrimplb.app.routing.condition.ConditionReports;
 import io.scrimplb.app.routing.condition.DrainTracker;
 import io.scrimplb.app.routing.registry.ClosedPath;
+import io.scrimplb.app.routing.registry.ExportedUpstream;
 import io.scrimplb.app.routing.registry.Registry;
-import io.scrimplb.app.routing.registry.ServedApplication;
 import io.scrimplb.app.routing.tunnel.OutboundTunnels;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
@@ -109,7 +109,7 @@ public final class Parents implements Feature {
 
     /** @param known number of applications in the registry */
     private record Served(
-            List<ServedApplication> applications,
+            List<ExportedUpstream> applications,
             Map<ParentPorts.Key, Integer> ports,
             int known,
             List<ClosedPath> closed) {}
@@ -204,7 +204,7 @@ public final class Parents implements Feature {
     /** Applies a spec with the ports for the parents. On the control thread. */
     public List<SpecProblem> apply(ProxySpec spec) {
         ParentPorts table = Objects.requireNonNull(ports, "not joined");
-        List<ServedApplication> applications = registry.served();
+        List<ExportedUpstream> applications = registry.served();
         List<SpecProblem> found;
         int tries = 0;
         do {

@@ -77,8 +77,9 @@ class SampleFilesTest {
         assertThat(config.backend().applicationConfigDir()).contains(Path.of("/etc/scrimplb/apps.d"));
         assertThat(config.backend().applications())
                 .singleElement()
-                .extracting(ApplicationConfig::listenPort, ApplicationConfig::applicationPort)
-                .containsExactly(Optional.of(443), 5101);
+                .extracting(ApplicationDefinition::application)
+                .extracting(Application::listenPort, Application::applicationPort)
+                .containsExactly(443, 5101);
     }
 
     @Test
@@ -90,7 +91,8 @@ class SampleFilesTest {
 
         assertThat(config.backend().applications())
                 .singleElement()
-                .extracting(ApplicationConfig::applicationPort, ApplicationConfig::domains)
+                .extracting(ApplicationDefinition::application)
+                .extracting(Application::applicationPort, Application::domains)
                 .containsExactly(80, List.of("nginx.example.com"));
     }
 
@@ -116,7 +118,7 @@ class SampleFilesTest {
 
         assertThat(reading.problems()).isEmpty();
         assertThat(reading.applications())
-                .extracting(ApplicationConfig::toApplication)
+                .extracting(ApplicationDefinition::application)
                 .containsExactly(new Application(
                         "app1",
                         List.of("app1.example.com"),
@@ -162,39 +164,28 @@ class SampleFilesTest {
         assertThat(balancer.defaults().settings().balance()).isEqualTo(BalancePolicy.P2C);
         assertThat(balancer.trustedProxies()).hasToString("[10.0.0.0/8]");
         assertThat(balancer.staticBackends())
-                .containsExactly(new StaticBackendConfig(
-                        "legacy",
-                        List.of(new HostPort("10.0.0.7", 8080)),
-                        Optional.of(443),
-                        ApplicationProtocol.HTTP,
-                        List.of("old.example.com"),
-                        List.of("/"),
-                        Optional.empty(),
-                        100,
-                        ApplicationOptions.NONE,
-                        Optional.empty()));
+                .containsExactly(ApplicationDefinition.of(Application.named("legacy")
+                                .withDomains(List.of("old.example.com"))
+                                .withListenPort(443))
+                        .withAddresses(List.of(new HostPort("10.0.0.7", 8080))));
         assertThat(balancer.limits().toSpec()).isEqualTo(LimitSpec.defaults());
         assertThat(balancer.timeouts().toSpec()).isEqualTo(TimeoutSpec.defaults());
         assertThat(balancer.section(AccessLogConfig.class).orElseThrow())
                 .isEqualTo(new AccessLogConfig(AccessLogConfig.Format.JSON, Optional.empty(), 0, 5));
         assertThat(config.backend().applications())
-                .containsExactly(new ApplicationConfig(
-                        "blog",
-                        Optional.of(443),
-                        8081,
-                        ApplicationProtocol.HTTP,
-                        List.of("blog.example.com"),
-                        List.of("/"),
-                        Optional.of("1.4.2"),
-                        100,
-                        new ApplicationOptions(
-                                null,
-                                null,
-                                null,
-                                "{\"balance\":\"p2c\",\"sticky\":false,\"health\":{\"path\":\"/healthz\",\"interval\":\"5s\",\"timeout\":\"2s\",\"up\":\"2\",\"down\":\"3\"}}"),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty()));
+                .containsExactly(
+                        ApplicationDefinition.of(
+                                Application.named("blog")
+                                        .withDomains(List.of("blog.example.com"))
+                                        .withListenPort(443)
+                                        .withPort(8081)
+                                        .withVersion("1.4.2")
+                                        .withOptions(
+                                                new ApplicationOptions(
+                                                        null,
+                                                        null,
+                                                        null,
+                                                        "{\"balance\":\"p2c\",\"sticky\":false,\"health\":{\"path\":\"/healthz\",\"interval\":\"5s\",\"timeout\":\"2s\",\"up\":\"2\",\"down\":\"3\"}}"))));
     }
 
     @Test

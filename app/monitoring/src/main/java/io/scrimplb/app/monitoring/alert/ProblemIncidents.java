@@ -2,7 +2,7 @@ package io.scrimplb.app.monitoring.alert;
 
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
-import io.scrimplb.app.routing.registry.LeasedApplication;
+import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.AddressText;
@@ -213,7 +213,7 @@ final class ProblemIncidents {
             }
             return Optional.ofNullable(known.get(
                             MEMBER_KINDS.contains(subject.kind()) ? new Subject("member", subject.name()) : subject))
-                    .or(() -> LeasedApplication.token(subject.name()))
+                    .or(() -> LeasedEndpoint.token(subject.name()))
                     .orElse("");
         };
     }

@@ -1,13 +1,14 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.CertificateFiles;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
-import io.scrimplb.app.core.config.StaticBackendConfig;
 import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
 import io.scrimplb.app.routing.registry.ListenPort;
+import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.SeedProvider;
 import io.scrimplb.seed.SeedProviders;
@@ -114,8 +115,11 @@ public final class OfflineChecks {
             int port = tls.redirect().port();
             to.put(ListenPort.tcp(port == 0 ? HTTP : port), "clients");
         }
-        for (StaticBackendConfig backend : config.loadBalancer().staticBackends()) {
-            backend.listenPort().ifPresent(port -> to.put(ListenPort.of(port, backend.protocol()), "clients"));
+        for (ApplicationDefinition backend : config.loadBalancer().staticBackends()) {
+            Application application = backend.application();
+            if (application.listenPort() != null) {
+                to.put(ListenPort.of(application.listenPort(), application.protocol()), "clients");
+            }
         }
     }
 

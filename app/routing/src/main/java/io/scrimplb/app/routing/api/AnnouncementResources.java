@@ -8,7 +8,7 @@ import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.api.Confirmation;
 import io.scrimplb.app.core.api.ReplicatedReply;
-import io.scrimplb.app.core.config.AnnouncedApplication;
+import io.scrimplb.app.core.config.AnnouncementRequest;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.model.application.ApplicationVersion;
@@ -85,12 +85,12 @@ public final class AnnouncementResources {
     private Reply announce(AdminRequest request) throws IOException {
         try {
             Duration length = value("lease", LENGTH, request.parameter("lease").orElse(DEFAULT_LENGTH));
-            AnnouncedApplication announced = read(request);
+            AnnouncementRequest announced = read(request);
             InetAddress client = withoutZone(request.client());
             InetAddress address = announced.address().orElse(client);
             checkAddress(address, client, request.caller().claims());
             var wanted = new LeaseRequest(
-                    announced.application().toApplication(),
+                    announced.application(),
                     address,
                     client,
                     request.caller().claims(),
@@ -130,8 +130,8 @@ public final class AnnouncementResources {
     }
 
     /** One at a time, since the largest body takes 2 MB while it is checked. */
-    private synchronized AnnouncedApplication read(AdminRequest request) throws ConfigException {
-        return AnnouncedApplication.read(request.variable("name"), request.text());
+    private synchronized AnnouncementRequest read(AdminRequest request) throws ConfigException {
+        return AnnouncementRequest.read(request.variable("name"), request.text());
     }
 
     /** Otherwise a token for one server could announce another one, or take its place. */

@@ -1,13 +1,13 @@
 package io.scrimplb.app.routing.balancer;
 
 import io.scrimplb.app.core.certificates.CertificateFileWatcher;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ConfigurationWatch;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.config.Reload;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfigReader;
-import io.scrimplb.app.core.config.StaticBackendConfig;
 import io.scrimplb.app.core.config.StaticBackendLimit;
 import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.config.UnreadableDefinitions;
@@ -27,7 +27,7 @@ import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.app.routing.registry.RegistryStatus;
-import io.scrimplb.app.routing.registry.StaticApplication;
+import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Role;
 import java.net.InetAddress;
@@ -174,13 +174,13 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     /** Looks up the addresses of static backends. May wait for name servers. */
-    List<StaticApplication> staticApplications() {
+    List<StaticBackend> staticApplications() {
         return staticBackends.use(this::servedBackends);
     }
 
     /** The static backends, with a port for each directory and socket. */
-    private List<StaticBackendConfig> servedBackends() {
-        List<StaticBackendConfig> all = staticBackendConfigs(shared());
+    private List<ApplicationDefinition> servedBackends() {
+        List<ApplicationDefinition> all = staticBackendConfigs(shared());
         Map<String, LocalTarget> targets = new HashMap<>();
         all.forEach(one -> one.local().ifPresent(target -> targets.put(one.name(), target)));
         Map<String, Integer> ports = local.serve(targets);
@@ -188,27 +188,27 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
                 ? all
                 : all.stream()
                         .map(one -> Optional.ofNullable(ports.get(one.name()))
-                                .map(port -> one.at(new HostPort("127.0.0.1", port)))
+                                .map(port -> one.withAddresses(List.of(new HostPort("127.0.0.1", port))))
                                 .orElse(one))
                         .toList();
     }
 
     /** Those of the file, except where there is a document with the same name. */
-    private List<StaticBackendConfig> staticBackendConfigs(SharedConfig shared) {
-        List<StaticBackendConfig> fromFile = loaded.config().loadBalancer().staticBackends();
+    private List<ApplicationDefinition> staticBackendConfigs(SharedConfig shared) {
+        List<ApplicationDefinition> fromFile = loaded.config().loadBalancer().staticBackends();
         if (fromFile.isEmpty()) {
             return shared.staticBackends();
         }
-        List<StaticBackendConfig> all = new ArrayList<>(shared.staticBackends());
-        for (StaticBackendConfig backend : fromFile) {
-            int at = StaticBackendConfig.find(shared.staticBackends(), backend.name());
+        List<ApplicationDefinition> all = new ArrayList<>(shared.staticBackends());
+        for (ApplicationDefinition backend : fromFile) {
+            int at = ApplicationDefinition.find(shared.staticBackends(), backend.name());
             if (at < 0) {
                 all.add(backend);
             } else {
                 all.set(at, backend.replacedBy(shared.staticBackends().get(at)));
             }
         }
-        all.sort(Comparator.comparing(StaticBackendConfig::name));
+        all.sort(Comparator.comparing(ApplicationDefinition::name));
         return all;
     }
 
@@ -223,7 +223,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         return Stream.concat(
                         loaded.config().loadBalancer().staticBackends().stream(),
                         documents.config().staticBackends().stream())
-                .anyMatch(one -> one.listenPort().isEmpty());
+                .anyMatch(one -> one.application().listenPort() == null);
     }
 
     /** Uses other documents. Never blocks. One call at a time. */
@@ -253,8 +253,8 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private static List<Application> unreadableBackends(Configuration all, SharedConfig read) {
         List<Application> closed = new ArrayList<>();
         all.contents("static-backends").forEach((name, text) -> {
-            if (StaticBackendConfig.find(read.staticBackends(), name) < 0) {
-                UnreadableDefinitions.in(text, false, name).forEach(one -> closed.add(one.toApplication()));
+            if (ApplicationDefinition.find(read.staticBackends(), name) < 0) {
+                UnreadableDefinitions.in(text, false, name).forEach(one -> closed.add(one.application()));
             }
         });
         return closed;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing.balancer;
 
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.config.SharedConfig;
-import io.scrimplb.app.core.config.StaticBackendConfig;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.store.StoreException;
@@ -12,7 +12,7 @@ import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.app.routing.registry.RegistryStatus;
-import io.scrimplb.app.routing.registry.StaticApplication;
+import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import java.net.URI;
 import java.util.HashSet;
@@ -33,7 +33,7 @@ record DocumentPreview(LoadBalancerConfig file, ControlLoop control) {
     private static final int MAX_PROBLEMS = 10;
 
     /** What the registry gets from the file and one state of the documents. */
-    record Side(RegistryPolicy policy, List<StaticApplication> applications) {
+    record Side(RegistryPolicy policy, List<StaticBackend> applications) {
         void applyTo(Registry registry) {
             registry.policy(policy);
             registry.staticApplications(applications);
@@ -62,7 +62,7 @@ record DocumentPreview(LoadBalancerConfig file, ControlLoop control) {
         Set<String> changed = after.policy()
                 .shared()
                 .staticBackendsSince(before.policy().shared())
-                .keys(StaticBackendConfig::name);
+                .keys(ApplicationDefinition::name);
         Effects routes = trial.effectsOf(changed, after::applyTo);
         List<String> added =
                 problems(trial).filter(line -> !problems.contains(line)).toList();
@@ -93,9 +93,10 @@ record DocumentPreview(LoadBalancerConfig file, ControlLoop control) {
 
     /** A new static backend with the name of a live application takes its place, or a share of its requests. */
     private Effects namesakes(SharedConfig old, SharedConfig next, RegistryStatus known) {
-        Difference<StaticBackendConfig> changed = next.staticBackendsSince(old);
-        Set<String> added =
-                changed.added().stream().map(StaticBackendConfig::name).collect(Collectors.toCollection(HashSet::new));
+        Difference<ApplicationDefinition> changed = next.staticBackendsSince(old);
+        Set<String> added = changed.added().stream()
+                .map(ApplicationDefinition::name)
+                .collect(Collectors.toCollection(HashSet::new));
         changed.removed().forEach(backend -> added.remove(backend.name()));
         List<String> lines = Stream.concat(
                         file.staticBackends().stream()

@@ -8,10 +8,10 @@ import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.routing.SavedBackends;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.lease.LeaseService;
-import io.scrimplb.app.routing.registry.LeasedApplication;
+import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.routing.registry.SavedBackend;
-import io.scrimplb.app.routing.registry.StaticApplication;
+import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
@@ -78,9 +78,9 @@ public final class Routing implements Feature {
     public void start() {
         cluster.joined().tunnels().ifPresent(port -> port.accept(proxy.tunnels()::accept));
         lookedUp = config.shared();
-        List<StaticApplication> own = config.staticApplications();
+        List<StaticBackend> own = config.staticApplications();
         List<SavedBackend> saved = savedBackends.read();
-        List<LeasedApplication> leased = leases.takeRestored();
+        List<LeasedEndpoint> leased = leases.takeRestored();
         proxy.pauseAccepting();
         gate.shut();
         if (!own.isEmpty() || !saved.isEmpty() || !leased.isEmpty()) {

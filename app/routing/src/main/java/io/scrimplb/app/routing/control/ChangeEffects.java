@@ -1,11 +1,11 @@
 package io.scrimplb.app.routing.control;
 
 import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.core.config.LoginMisfit;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfig.ApplicationOverride;
-import io.scrimplb.app.core.config.StaticBackendConfig;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.model.application.ApplicationOwner;
 import io.scrimplb.app.model.application.Effects;
@@ -301,15 +301,18 @@ public final class ChangeEffects {
     }
 
     private void staticBackends(SharedConfig before, SharedConfig after) {
-        Difference<StaticBackendConfig> changed = after.staticBackendsSince(before);
-        Map<String, StaticBackendConfig> old = byName(changed.removed());
-        Map<String, StaticBackendConfig> now = byName(changed.added());
+        Difference<ApplicationDefinition> changed = after.staticBackendsSince(before);
+        Map<String, ApplicationDefinition> old = byName(changed.removed());
+        Map<String, ApplicationDefinition> now = byName(changed.added());
         now.forEach((name, backend) -> {
             if (!backend.equals(old.get(name))) {
                 checkLogins(
                         name,
-                        filters(fromFile.with(after), name, backend.options().settings()),
-                        backend.domains());
+                        filters(
+                                fromFile.with(after),
+                                name,
+                                backend.application().options().settings()),
+                        backend.application().domains());
                 changes.add(name
                         + (backend.addresses().isEmpty()
                                 ? " is answered by the load balancers"
@@ -324,12 +327,12 @@ public final class ChangeEffects {
         });
     }
 
-    private static String addresses(StaticBackendConfig backend) {
+    private static String addresses(ApplicationDefinition backend) {
         return backend.addresses().stream().map(HostPort::toString).collect(Collectors.joining(", "));
     }
 
-    private static Map<String, StaticBackendConfig> byName(List<StaticBackendConfig> backends) {
-        Map<String, StaticBackendConfig> byName = new TreeMap<>();
+    private static Map<String, ApplicationDefinition> byName(List<ApplicationDefinition> backends) {
+        Map<String, ApplicationDefinition> byName = new TreeMap<>();
         backends.forEach(backend -> byName.put(backend.name(), backend));
         return byName;
     }

@@ -2,14 +2,14 @@ package io.scrimplb.app.routing.control;
 
 import io.scrimplb.app.core.certificates.TlsMaterial;
 import io.scrimplb.app.core.process.ClockSteps;
-import io.scrimplb.app.routing.registry.LeasedApplication;
+import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.MemberChange;
 import io.scrimplb.app.routing.registry.MemberEvent;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.routing.registry.SavedBackend;
-import io.scrimplb.app.routing.registry.StaticApplication;
+import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
@@ -126,9 +126,9 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
      */
     public List<SpecProblem> start(
             RegistryPolicy policy,
-            List<StaticApplication> staticApplications,
+            List<StaticBackend> staticApplications,
             List<SavedBackend> savedBackends,
-            List<LeasedApplication> leased,
+            List<LeasedEndpoint> leased,
             TlsMaterial material) {
         if (!started.compareAndSet(false, true)) {
             throw new IllegalStateException("the control loop was started before");
@@ -190,8 +190,8 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
      *
      * @return as {@link #change}
      */
-    public CompletableFuture<ControlStatus> staticApplications(List<StaticApplication> applications, boolean complete) {
-        List<StaticApplication> copy = List.copyOf(applications);
+    public CompletableFuture<ControlStatus> staticApplications(List<StaticBackend> applications, boolean complete) {
+        List<StaticBackend> copy = List.copyOf(applications);
         return change(known -> known.staticApplications(copy, complete));
     }
 

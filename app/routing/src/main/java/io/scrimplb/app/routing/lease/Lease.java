@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.lease;
 
-import io.scrimplb.app.routing.registry.LeasedApplication;
+import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import java.time.Duration;
 
 /**
@@ -11,7 +11,7 @@ import java.time.Duration;
  * @param by name of the caller who announced it last
  * @param endNanos when it ends, by {@link System#nanoTime} of this process
  */
-record Lease(LeasedApplication application, Duration length, long version, String by, long endNanos) {
+record Lease(LeasedEndpoint application, Duration length, long version, String by, long endNanos) {
     String id() {
         return application.id();
     }

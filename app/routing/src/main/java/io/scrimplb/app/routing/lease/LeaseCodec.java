@@ -3,7 +3,7 @@ package io.scrimplb.app.routing.lease;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.routing.registry.LeasedApplication;
+import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.wire.DecodedMessage;
@@ -65,7 +65,7 @@ final class LeaseCodec {
     }
 
     /** Characters of a lease of an application. */
-    int length(LeasedApplication application) {
+    int length(LeasedEndpoint application) {
         ObjectNode json = mapper.createObjectNode();
         write(new Lease(application, Duration.ZERO, Long.MAX_VALUE, "", 0), address -> address, 0, json);
         return text(json).length();
@@ -80,7 +80,7 @@ final class LeaseCodec {
     }
 
     private void write(Lease lease, UnaryOperator<InetAddress> reached, long now, ObjectNode json) {
-        LeasedApplication known = lease.application();
+        LeasedEndpoint known = lease.application();
         json.put("id", lease.id())
                 .put("version", lease.version())
                 .put("length-ms", lease.length().toMillis())
@@ -146,7 +146,7 @@ final class LeaseCodec {
         return Optional.ofNullable(address)
                 .flatMap(IpLiteral::parse)
                 .map(at -> new Lease(
-                        new LeasedApplication(
+                        new LeasedEndpoint(
                                 json.path("id").asText(),
                                 at,
                                 relayed.announcement().applications().get(0),

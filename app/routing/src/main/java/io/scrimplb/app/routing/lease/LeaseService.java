@@ -9,7 +9,7 @@ import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.control.ControlStatus;
-import io.scrimplb.app.routing.registry.LeasedApplication;
+import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
@@ -61,7 +61,7 @@ public final class LeaseService implements Feature {
     private final LeaseWriter writer;
     private final Worker worker;
     private final Supplier<InetAddress> ownAddress;
-    private volatile List<LeasedApplication> restored = List.of();
+    private volatile List<LeasedEndpoint> restored = List.of();
     /** This field and the next ones are used only by the worker. Changes that are not in force here yet, by id of the lease. */
     private final Map<String, CompletableFuture<ControlStatus>> applied = new HashMap<>();
 
@@ -108,7 +108,7 @@ public final class LeaseService implements Feature {
         sharing.open(this::merged, writer::stored);
     }
 
-    private List<LeasedApplication> restore(Optional<SavedLeases.Content> file) {
+    private List<LeasedEndpoint> restore(Optional<SavedLeases.Content> file) {
         file.flatMap(content -> codec.read(content.text(), System.nanoTime())).ifPresent(known -> {
             known.leases().stream()
                     .filter(lease -> file.get().withTokens()
@@ -122,8 +122,8 @@ public final class LeaseService implements Feature {
     }
 
     /** The applications of the earlier run, to be served from the start. Call it once, after {@link #start}. */
-    public List<LeasedApplication> takeRestored() {
-        List<LeasedApplication> taken = restored;
+    public List<LeasedEndpoint> takeRestored() {
+        List<LeasedEndpoint> taken = restored;
         restored = List.of();
         return taken;
     }
@@ -152,7 +152,7 @@ public final class LeaseService implements Feature {
                 // The id of a lease depends on this member's address, and those of the earlier run are not known yet.
                 throw refused("this load balancer is still starting; try again", true);
             }
-            LeasedApplication wanted = leased(request);
+            LeasedEndpoint wanted = leased(request);
             Lease before = table.find(wanted.id());
             if (!sharing.fits(new Lease(wanted, request.length(), 0, request.by(), 0))) {
                 throw refused("the application has too many settings; shorten its lists", false);
@@ -178,7 +178,7 @@ public final class LeaseService implements Feature {
             if (!opened || !request.claims().isOperator()) {
                 return effects;
             }
-            LeasedApplication wanted = leased(request);
+            LeasedEndpoint wanted = leased(request);
             Lease before = table.find(wanted.id());
             return before != null && before.application().application().equals(wanted.application())
                     ? effects
@@ -186,11 +186,11 @@ public final class LeaseService implements Feature {
         });
     }
 
-    private LeasedApplication leased(LeaseRequest request) {
+    private LeasedEndpoint leased(LeaseRequest request) {
         Application application = request.application();
-        String id = LeasedApplication.id(
+        String id = LeasedEndpoint.id(
                 application.name(), reached(request.address()), application.applicationPort(), request.claims());
-        return new LeasedApplication(
+        return new LeasedEndpoint(
                 id,
                 request.address(),
                 application,
@@ -239,7 +239,7 @@ public final class LeaseService implements Feature {
         return onWorker(() -> {
             List<String> ids = new ArrayList<>();
             for (Lease lease : table.leases()) {
-                LeasedApplication known = lease.application();
+                LeasedEndpoint known = lease.application();
                 if (ApplicationVersion.isNamedBy(
                                 application,
                                 known.application().name(),
@@ -318,7 +318,7 @@ public final class LeaseService implements Feature {
     /** Brings the registry in line with the table. */
     private final class Applied implements LeaseTable.Changes {
         @Override
-        public void leased(LeasedApplication application) {
+        public void leased(LeasedEndpoint application) {
             apply(application.id(), registry -> registry.leased(application));
         }
 

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.lease;
 
 import io.scrimplb.app.core.peers.HybridClock;
-import io.scrimplb.app.routing.registry.LeasedApplication;
+import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import java.time.Duration;
@@ -55,7 +55,7 @@ final class LeaseTable {
 
     private final Changes changes;
     private final HybridClock clock;
-    private final ToIntFunction<LeasedApplication> size;
+    private final ToIntFunction<LeasedEndpoint> size;
     private final Map<String, Lease> leases = new TreeMap<>();
     /** Characters of each lease, by its id. */
     private final Map<String, Integer> chars = new HashMap<>();
@@ -66,7 +66,7 @@ final class LeaseTable {
 
     /** Is told when an application appears, changes or goes. Renewals alone change nothing. */
     interface Changes {
-        void leased(LeasedApplication application);
+        void leased(LeasedEndpoint application);
 
         /** @param deleted false if only its time is over */
         void ended(String id, boolean deleted);
@@ -79,7 +79,7 @@ final class LeaseTable {
     record Ended(long version, long atNanos) {}
 
     /** @param size characters of an application as other load balancers get it */
-    LeaseTable(Changes changes, HybridClock clock, ToIntFunction<LeasedApplication> size, long applicationHeapBytes) {
+    LeaseTable(Changes changes, HybridClock clock, ToIntFunction<LeasedEndpoint> size, long applicationHeapBytes) {
         this.maxChars = Math.min(MAX_CHARS, applicationHeapBytes / HEAP_BYTES_PER_CHAR);
         this.changes = changes;
         this.clock = clock;
@@ -106,7 +106,7 @@ final class LeaseTable {
      *
      * @return empty if there are too many
      */
-    Optional<Lease> renew(LeasedApplication application, Duration length, String by, long now) {
+    Optional<Lease> renew(LeasedEndpoint application, Duration length, String by, long now) {
         String id = application.id();
         Lease known = leases.get(id);
         if ((known == null || !known.application().equals(application)) && !hasRoom(application)) {
@@ -118,7 +118,7 @@ final class LeaseTable {
     }
 
     /** Whether there is room for an application, which may replace one with the same id. */
-    private boolean hasRoom(LeasedApplication wanted) {
+    private boolean hasRoom(LeasedEndpoint wanted) {
         Claims claims = wanted.facts().claims();
         int own = 0;
         int others = 0;

@@ -3,7 +3,7 @@ package io.scrimplb.app.routing.lease;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.routing.control.ControlStatus;
 import io.scrimplb.app.routing.registry.LeaseStatus;
-import io.scrimplb.app.routing.registry.LeasedApplication;
+import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.check.HealthChecks;
@@ -63,7 +63,7 @@ final class LeaseViews {
     private LeaseView of(
             Lease lease, LastCheck check, Optional<LeaseStatus> registered, Map<String, RolloutPlan> plans, long now) {
         RolloutPlan plan = registered.map(one -> plans.get(one.application())).orElse(RolloutPlan.NONE);
-        LeasedApplication known = lease.application();
+        LeasedEndpoint known = lease.application();
         Long reported = elsewhere.get(lease.id());
         long seen = check.passedNanos().orElse(reported == null ? 0 : reported);
         boolean never = reported == null && check.passedNanos().isEmpty();

@@ -11,7 +11,7 @@ import java.util.Set;
 /**
  * An application that was announced without a backend process, as the status shows it.
  *
- * @param id as in {@link LeasedApplication}; also the member of its endpoint
+ * @param id as in {@link LeasedEndpoint}; also the member of its endpoint
  * @param application what it is called here; empty if it was left out
  * @param hosts those that it may have, in lower case
  * @param allRoutes routes of all endpoints with the application's name; must not change
@@ -20,7 +20,7 @@ import java.util.Set;
 public record LeaseStatus(
         String id, String application, Set<String> hosts, List<Route> allRoutes, List<String> problems) {
     static LeaseStatus of(
-            LeasedApplication known,
+            LeasedEndpoint known,
             ApplicationTable applications,
             OperatorDecisions decisions,
             Map<String, Set<String>> problems) {

@@ -53,8 +53,8 @@ final class OfferIntake {
     }
 
     /** Checks an application from the load balancer's own file. */
-    Offer fromFile(StaticApplication application) {
-        return validator.fromFile(application);
+    Offer fromFile(StaticBackend backend) {
+        return validator.fromFile(backend);
     }
 
     /**
@@ -154,10 +154,9 @@ final class OfferIntake {
     }
 
     /** The definition of a static backend whose offer is in the table. */
-    ClosedPaths.Definition definition(StaticApplication application) {
+    ClosedPaths.Definition definition(Application application) {
         String name = application.name();
-        var place = new ClosedPath.Place(
-                application.protocol(), application.listenPort(), application.domains(), application.paths(), true);
+        ClosedPath.Place place = ClosedPath.Place.of(application, true);
         boolean closes = validator.isProtected(name, application.options().settings());
         return new ClosedPaths.Definition(name, Claims.UNLIMITED, place, closes, true, isAccepted(Offer.STATIC, name));
     }

@@ -87,7 +87,8 @@ final class OfferValidator {
         if (rights.unlimited()) {
             return UpstreamSpec.localName(application.name());
         }
-        RouteSet routes = routes("", application.protocol(), new Request(application, rights), new ArrayList<>());
+        RouteSet routes =
+                routes("", application.protocol(), new Request(application, false, rights), new ArrayList<>());
         return policy.names().ofTenant(application, rights, routes, defaultPort(application.protocol()));
     }
 
@@ -106,7 +107,7 @@ final class OfferValidator {
         String own = application.options().settings();
 
         Optional<ApplicationSettings> settings = settings(source, name, own, refusals);
-        Request request = new Request(application, rights);
+        Request request = new Request(application, false, rights);
         Optional<String> foreign = rights.unlimited() ? Optional.empty() : foreignHost(source, own, endpoint, rights);
         if (foreign.isPresent()) {
             refusals.add(
@@ -126,27 +127,16 @@ final class OfferValidator {
                     + "; its endpoint is left out: "
                     + (application.host() != null
                             ? "use an address that this load balancer can reach, or set tunnel to on there"
-                            : "correct " + (LeasedApplication.isId(source) ? "address" : "advertise-address")
+                            : "correct " + (LeasedEndpoint.isId(source) ? "address" : "advertise-address")
                                     + " or application-port there"));
         }
-        Branch branch = application.branch();
         return offer(
                 source,
-                application.protocol(),
-                endpoint == null || connection.isEmpty() || settings.isEmpty() ? List.of() : List.of(endpoint),
+                application,
                 request,
-                new Offer.Terms(
-                        branch == null ? weight(application.weight()) : branch.weight(),
-                        ApplicationVersion.of(application.name(), application.version()),
-                        ranges(application.options()),
-                        connection.orElse(ConnectionTerms.DEFAULT),
-                        settings,
-                        own,
-                        application.listenPort(),
-                        branch,
-                        application.endpointName(),
-                        content(application.options()),
-                        null),
+                endpoint == null ? List.of() : List.of(endpoint),
+                connection,
+                settings,
                 refusals);
     }
 
@@ -181,10 +171,11 @@ final class OfferValidator {
     }
 
     /** Checks an application from the load balancer's own file. It needs no permission, but has to be well-formed. */
-    Offer fromFile(StaticApplication application) {
+    Offer fromFile(StaticBackend backend) {
+        Application application = backend.application();
         List<String> refusals = new ArrayList<>();
         List<InetSocketAddress> endpoints = new ArrayList<>();
-        for (InetSocketAddress address : new LinkedHashSet<>(application.addresses())) {
+        for (InetSocketAddress address : new LinkedHashSet<>(backend.addresses())) {
             if (address.isUnresolved()) {
                 refusals.add("static-backends: " + printable(address.getHostString())
                         + " could not be resolved; that endpoint is left out: correct the address, or the name server");
@@ -197,22 +188,11 @@ final class OfferValidator {
         Optional<ApplicationSettings> settings = settings("static-backends", application.name(), own, refusals);
         return offer(
                 Offer.STATIC,
-                application.protocol(),
-                connection.isEmpty() || settings.isEmpty() ? List.of() : endpoints,
-                new Request(
-                        application.listenPort(), application.domains(), application.paths(), true, Claims.UNLIMITED),
-                new Offer.Terms(
-                        weight(application.weight()),
-                        ApplicationVersion.of(application.name(), application.version()),
-                        ranges(application.options()),
-                        connection.orElse(ConnectionTerms.DEFAULT),
-                        settings,
-                        own,
-                        application.listenPort(),
-                        null,
-                        "",
-                        content(application.options()),
-                        null),
+                application,
+                new Request(application, true, Claims.UNLIMITED),
+                endpoints,
+                connection,
+                settings,
                 refusals);
     }
 
@@ -277,8 +257,8 @@ final class OfferValidator {
      */
     private record Request(
             @Nullable Integer listenPort, List<String> domains, List<String> paths, boolean permitted, Claims rights) {
-        Request(Application announced, Claims rights) {
-            this(announced.listenPort(), announced.domains(), announced.paths(), false, rights);
+        Request(Application application, boolean permitted, Claims rights) {
+            this(application.listenPort(), application.domains(), application.paths(), permitted, rights);
         }
 
         boolean isUsableAs(ApplicationProtocol protocol) {
@@ -344,24 +324,41 @@ final class OfferValidator {
         return routes;
     }
 
+    /** Builds an offer. It has no endpoints if the connection terms or the settings could not be read, or if a path is a pattern. */
     private Offer offer(
             String source,
-            ApplicationProtocol protocol,
-            List<InetSocketAddress> endpoints,
+            Application application,
             Request request,
-            Offer.Terms terms,
+            List<InetSocketAddress> endpoints,
+            Optional<ConnectionTerms> connection,
+            Optional<ApplicationSettings> settings,
             List<String> refusals) {
+        ApplicationProtocol protocol = application.protocol();
         RouteSet routes = routes(source, protocol, request, refusals);
         Optional<String> pattern =
                 request.paths().stream().filter(PathPrefix::isPattern).findFirst();
         pattern.ifPresent(path -> refusals.add(source + " claims the pattern " + printable(path)
                 + ", but paths are plain prefixes; its endpoint is left out: write \""
                 + printable(PathPrefix.beforePattern(path)) + "\" there"));
+        Branch branch = application.branch();
+        Offer.Terms terms = new Offer.Terms(
+                branch == null ? weight(application.weight()) : branch.weight(),
+                ApplicationVersion.of(application.name(), application.version()),
+                ranges(application.options()),
+                connection.orElse(ConnectionTerms.DEFAULT),
+                settings,
+                application.options().settings(),
+                application.listenPort(),
+                branch,
+                source.equals(Offer.STATIC) ? "" : application.endpointName(),
+                content(application.options()),
+                null);
+        boolean usable = connection.isPresent() && settings.isPresent() && pattern.isEmpty();
         return new Offer(
                 source,
                 protocol,
                 request.isUsableAs(protocol),
-                pattern.isPresent() ? List.of() : List.copyOf(endpoints),
+                usable ? List.copyOf(endpoints) : List.of(),
                 routes,
                 request.rights(),
                 terms,

@@ -152,7 +152,7 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
     }
 
     /** Many servers may announce at the same time, so only one that comes near another application is tried. */
-    Effects ofLease(LeasedApplication lease) {
+    Effects ofLease(LeasedEndpoint lease) {
         String name = intake.name(lease.application(), lease.facts());
         RouteSet routes =
                 intake.examine(lease.id(), lease.application(), lease.facts()).routes();

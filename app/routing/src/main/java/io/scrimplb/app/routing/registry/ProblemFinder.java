@@ -125,7 +125,7 @@ final class ProblemFinder {
         return Optional.ofNullable(applications.get(finding.subject().name()))
                 .filter(application -> finding.subject().kind().equals(Subject.APPLICATION) && !application.isTrusted())
                 .map(RegisteredApplication::tenant)
-                .or(() -> Optional.ofNullable(finding.source()).flatMap(LeasedApplication::token))
+                .or(() -> Optional.ofNullable(finding.source()).flatMap(LeasedEndpoint::token))
                 .filter(tenant -> !tenant.isEmpty())
                 .map(tenant -> shownByTenant.merge(tenant, 1, Integer::sum) <= MAX_PROBLEMS_PER_TENANT)
                 .orElse(true);

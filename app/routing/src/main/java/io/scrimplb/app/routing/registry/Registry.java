@@ -66,7 +66,7 @@ public final class Registry {
     private final ReachabilityChecks reachability;
     private final RoutingTable table;
     /** Applications that were announced without a backend process, by id. */
-    private final Map<String, LeasedApplication> leased = new TreeMap<>();
+    private final Map<String, LeasedEndpoint> leased = new TreeMap<>();
 
     private RegistryPolicy policy;
     private TlsMaterial material;
@@ -352,7 +352,7 @@ public final class Registry {
     }
 
     /** What it would do to announce an application without a backend process. Changes nothing. */
-    public Effects effectsOf(LeasedApplication application) {
+    public Effects effectsOf(LeasedEndpoint application) {
         return placements().ofLease(application);
     }
 
@@ -361,7 +361,7 @@ public final class Registry {
     }
 
     /** Adds or replaces an application that was announced without a backend process. */
-    public boolean leased(LeasedApplication application) {
+    public boolean leased(LeasedEndpoint application) {
         if (application.equals(leased.put(application.id(), application))) {
             return false;
         }
@@ -375,7 +375,7 @@ public final class Registry {
      * Adds such applications of an earlier run of this process. Call it before the first view. That run knew who owns which
      * names, so nobody has to wait.
      */
-    public void restoreLeased(List<LeasedApplication> applications) {
+    public void restoreLeased(List<LeasedEndpoint> applications) {
         applications.forEach(this::leased);
         leasesRestored = !applications.isEmpty();
     }
@@ -411,7 +411,7 @@ public final class Registry {
         members.present().stream().filter(out).forEach(gone::add);
         List<String> leases = leased.values().stream()
                 .filter(known -> !check.test(known.facts()))
-                .map(LeasedApplication::id)
+                .map(LeasedEndpoint::id)
                 .toList();
         Stream.concat(gone.stream().map(known -> known.handle), leases.stream())
                 .forEach(source -> endpoints.addAll(applications.endpoints(source)));
@@ -450,12 +450,12 @@ public final class Registry {
     }
 
     /** Replaces the applications of the load balancer's own configuration file. Those that are missing were removed on purpose. */
-    public boolean staticApplications(List<StaticApplication> fromFile) {
+    public boolean staticApplications(List<StaticBackend> fromFile) {
         return staticApplications(fromFile, true);
     }
 
     /** @param complete false if some may be missing by accident */
-    public boolean staticApplications(List<StaticApplication> fromFile, boolean complete) {
+    public boolean staticApplications(List<StaticBackend> fromFile, boolean complete) {
         boolean changed = statics.replace(fromFile, complete, clock.instant());
         stale |= changed;
         return changed;
@@ -695,7 +695,7 @@ public final class Registry {
     }
 
     /** What the spec serves, for the parents in a tree. */
-    public List<ServedApplication> served() {
+    public List<ExportedUpstream> served() {
         refresh();
         return table.served(policy);
     }
@@ -764,7 +764,7 @@ public final class Registry {
         intake.replace(known.handle, known.member.address().getAddress(), announcement, facts, away, clock.instant());
     }
 
-    private void updateOffers(LeasedApplication known) {
+    private void updateOffers(LeasedEndpoint known) {
         intake.replace(known.id(), known.address(), known.announcement(), known.facts(), false, clock.instant());
     }
 

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RoutingTable {
     private final MemberTable members;
-    private final Collection<LeasedApplication> leased;
+    private final Collection<LeasedEndpoint> leased;
     private final ApplicationTable applications;
     private final ReachabilityChecks reachability;
     private final EndpointAddressRules addresses;
@@ -46,7 +46,7 @@ final class RoutingTable {
 
     private OperatorDecisions decisions = OperatorDecisions.NONE;
     /** Null until somebody asks, which only a child in a tree does. */
-    private @Nullable List<ServedApplication> served;
+    private @Nullable List<ExportedUpstream> served;
 
     private long revision;
     private ProxySpec spec = ProxySpec.empty();
@@ -60,7 +60,7 @@ final class RoutingTable {
      */
     RoutingTable(
             MemberTable members,
-            Collection<LeasedApplication> leased,
+            Collection<LeasedEndpoint> leased,
             ApplicationTable applications,
             ReachabilityChecks reachability,
             EndpointAddressRules addresses,
@@ -143,9 +143,9 @@ final class RoutingTable {
     }
 
     /** As {@link Registry#served}. */
-    List<ServedApplication> served(RegistryPolicy policy) {
+    List<ExportedUpstream> served(RegistryPolicy policy) {
         if (served == null) {
-            served = ServedApplications.of(
+            served = ExportedUpstreams.of(
                     spec, applications.applications(), policy.claims().defaults(), decisions);
         }
         return served;

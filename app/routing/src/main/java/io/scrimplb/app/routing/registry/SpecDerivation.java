@@ -440,7 +440,7 @@ final class SpecDerivation {
     /** Only checks notice that a server without a backend process has stopped. */
     private static HealthSpec checked(RegisteredApplication application, HealthSpec wanted) {
         boolean needed = wanted.check().isEmpty()
-                && application.offersInUse().stream().anyMatch(offer -> LeasedApplication.isId(offer.source()));
+                && application.offersInUse().stream().anyMatch(offer -> LeasedEndpoint.isId(offer.source()));
         return needed ? wanted.with(CONNECT) : wanted;
     }
 

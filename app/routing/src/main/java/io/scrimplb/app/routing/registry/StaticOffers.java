@@ -15,7 +15,7 @@ final class StaticOffers {
 
     private final OfferIntake intake;
     private final ApplicationTable table;
-    private List<StaticApplication> present = List.of();
+    private List<StaticBackend> present = List.of();
 
     StaticOffers(OfferIntake intake, ApplicationTable table) {
         this.intake = intake;
@@ -32,9 +32,8 @@ final class StaticOffers {
      * @param complete false if some may be missing by accident
      * @return whether anything has changed
      */
-    boolean replace(List<StaticApplication> next, boolean complete, Instant now) {
-        Set<String> changed =
-                Difference.by(StaticApplication::name, present, next).keys(StaticApplication::name);
+    boolean replace(List<StaticBackend> next, boolean complete, Instant now) {
+        Set<String> changed = Difference.by(StaticBackend::name, present, next).keys(StaticBackend::name);
         present = List.copyOf(next);
         if (!changed.isEmpty()) {
             update(changed::contains, changed, complete, now);
@@ -51,14 +50,14 @@ final class StaticOffers {
         // The refusal of one is only renewed if that one is checked.
         boolean all = table.refusals().containsKey(Offer.STATIC);
         Map<String, Offer> offers = new LinkedHashMap<>();
-        List<StaticApplication> checked = present.stream()
+        List<StaticBackend> checked = present.stream()
                 .filter(application -> all || names.test(application.name()))
                 .toList();
         checked.forEach(application -> offers.putIfAbsent(application.name(), intake.fromFile(application)));
         table.replace(Offer.STATIC, mayBeGone, offers, name -> complete, now);
         mayBeGone.forEach(name -> table.closed().withdraw(source(name)));
-        for (StaticApplication application : checked) {
-            table.closed().define(source(application.name()), List.of(intake.definition(application)), now);
+        for (StaticBackend backend : checked) {
+            table.closed().define(source(backend.name()), List.of(intake.definition(backend.application())), now);
         }
     }
 

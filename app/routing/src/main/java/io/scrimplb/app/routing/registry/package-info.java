@@ -5,7 +5,7 @@
  *
  * <ol>
  *   <li>{@link io.scrimplb.app.routing.registry.Registry} takes it, with what the member's connection proves. It may also come
- *       from a server without a backend process, as a {@link io.scrimplb.app.routing.registry.LeasedApplication}.
+ *       from a server without a backend process, as a {@link io.scrimplb.app.routing.registry.LeasedEndpoint}.
  *   <li>{@code EndpointAddressRules} checks the address of each application.
  *   <li>{@code OfferValidator} checks the routes that it asks for (hosts, paths, port) against the operator's policy and the
  *       member's join token. The result is an {@code Offer}. {@code ApplicationQuota} cuts what is too much.

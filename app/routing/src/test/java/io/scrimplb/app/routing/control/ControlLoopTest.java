@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.routing.registry.LeasedApplication;
+import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.MemberChange;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.SavedBackend;
@@ -172,8 +172,8 @@ class ControlLoopTest {
     @Test
     void aChangeIsCompleteWhenItIsInForceAlsoIfItChangesNothing() throws Exception {
         start(this::record, Duration.ofMillis(20), Duration.ofSeconds(5));
-        LeasedApplication blog =
-                new LeasedApplication("blog@10.0.0.7:3000", InetAddress.getByName("10.0.0.7"), http("blog"), FACTS);
+        LeasedEndpoint blog =
+                new LeasedEndpoint("blog@10.0.0.7:3000", InetAddress.getByName("10.0.0.7"), http("blog"), FACTS);
 
         for (int i = 0; i < 2; i++) {
             ControlStatus status =
@@ -233,8 +233,8 @@ class ControlLoopTest {
                 },
                 Duration.ZERO,
                 Duration.ofHours(1));
-        LeasedApplication blog =
-                new LeasedApplication("blog@10.0.0.7:3000", InetAddress.getByName("10.0.0.7"), http("blog"), FACTS);
+        LeasedEndpoint blog =
+                new LeasedEndpoint("blog@10.0.0.7:3000", InetAddress.getByName("10.0.0.7"), http("blog"), FACTS);
         failing.set(true);
         CompletableFuture<ControlStatus> result = loop.change(registry -> registry.leased(blog));
         failed.await();

@@ -18,7 +18,7 @@ import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.control.ControlOutput;
 import io.scrimplb.app.routing.registry.ClaimPolicy;
-import io.scrimplb.app.routing.registry.LeasedApplication;
+import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.RegistryPolicy;
@@ -112,7 +112,7 @@ class LeaseServiceTest {
                 TestCluster.HEAP);
     }
 
-    private List<LeasedApplication> open() {
+    private List<LeasedEndpoint> open() {
         leases.start();
         return leases.takeRestored();
     }
@@ -188,9 +188,9 @@ class LeaseServiceTest {
         stop();
 
         leases = service();
-        List<LeasedApplication> known = open();
+        List<LeasedEndpoint> known = open();
 
-        assertThat(known).extracting(LeasedApplication::id).containsExactly(before.id());
+        assertThat(known).extracting(LeasedEndpoint::id).containsExactly(before.id());
         assertThat(leases.list(Claims.UNLIMITED).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
                 .singleElement()
                 .satisfies(after -> assertThat(after.left()).isLessThanOrEqualTo(before.left()));
@@ -217,7 +217,7 @@ class LeaseServiceTest {
         mark = new ClusterMark("cluster", "1111", "1111");
         leases = service();
 
-        assertThat(open()).extracting(LeasedApplication::id).containsExactly(ofOperator.id());
+        assertThat(open()).extracting(LeasedEndpoint::id).containsExactly(ofOperator.id());
     }
 
     @Test
@@ -302,7 +302,7 @@ class LeaseServiceTest {
         stop();
         leases = service();
 
-        assertThat(open()).extracting(LeasedApplication::id).containsExactly(before.id());
+        assertThat(open()).extracting(LeasedEndpoint::id).containsExactly(before.id());
     }
 
     @Test

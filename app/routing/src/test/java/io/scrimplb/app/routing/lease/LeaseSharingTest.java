@@ -3,7 +3,7 @@ package io.scrimplb.app.routing.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.routing.lease.SimulatedBalancers.Balancer;
-import io.scrimplb.app.routing.registry.LeasedApplication;
+import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.testing.TestSize;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Leases on load balancers that lose messages, restart, and have different clocks. */
 class LeaseSharingTest {
     private static final Duration LENGTH = Duration.ofSeconds(150);
-    private static final LeasedApplication BLOG = SimulatedBalancers.application("blog", "10.0.0.7");
+    private static final LeasedEndpoint BLOG = SimulatedBalancers.application("blog", "10.0.0.7");
 
     static IntStream seeds() {
         return IntStream.range(0, TestSize.of(4, 40));
@@ -57,7 +57,7 @@ class LeaseSharingTest {
         Random random = new Random(seed);
         SimulatedBalancers fleet = new SimulatedBalancers(random, 3, 0.5);
         for (int step = 0; step < 100; step++) {
-            LeasedApplication application =
+            LeasedEndpoint application =
                     SimulatedBalancers.application("app" + random.nextInt(20), "10.0.0." + random.nextInt(3));
             Balancer asked = fleet.balancers.get(random.nextInt(3));
             if (random.nextInt(3) == 0) {

@@ -3,7 +3,7 @@ package io.scrimplb.app.routing.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.peers.HybridClock;
-import io.scrimplb.app.routing.registry.LeasedApplication;
+import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
@@ -26,7 +26,7 @@ class LeaseTableTest {
         return new LeaseTable(
                 new LeaseTable.Changes() {
                     @Override
-                    public void leased(LeasedApplication application) {}
+                    public void leased(LeasedEndpoint application) {}
 
                     @Override
                     public void ended(String id, boolean deleted) {}
@@ -40,9 +40,9 @@ class LeaseTableTest {
     }
 
     private boolean announce(String name, Claims claims) {
-        LeasedApplication usual = SimulatedBalancers.application(name, "10.0.0.7");
-        LeasedApplication application = new LeasedApplication(
-                LeasedApplication.id(name, usual.address(), 8081, claims),
+        LeasedEndpoint usual = SimulatedBalancers.application(name, "10.0.0.7");
+        LeasedEndpoint application = new LeasedEndpoint(
+                LeasedEndpoint.id(name, usual.address(), 8081, claims),
                 usual.address(),
                 usual.application(),
                 new MemberFacts(claims, usual.facts().address()));
@@ -80,12 +80,12 @@ class LeaseTableTest {
         assertThat(announce("short", claims)).isTrue();
 
         chars = LONG;
-        LeasedApplication known = table.leases().stream()
+        LeasedEndpoint known = table.leases().stream()
                 .filter(lease -> lease.id().startsWith("short@"))
                 .findFirst()
                 .orElseThrow()
                 .application();
-        LeasedApplication grown = new LeasedApplication(
+        LeasedEndpoint grown = new LeasedEndpoint(
                 known.id(),
                 known.address(),
                 SimulatedBalancers.application("other", "10.0.0.7").application(),

@@ -7,7 +7,7 @@ import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.app.routing.registry.LeasedApplication;
+import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
@@ -61,15 +61,15 @@ final class SimulatedBalancers {
         time.advance(duration);
     }
 
-    static LeasedApplication application(String name, String address) {
+    static LeasedEndpoint application(String name, String address) {
         InetAddress at;
         try {
             at = InetAddress.getByName(address);
         } catch (UnknownHostException e) {
             throw new IllegalArgumentException(e);
         }
-        return new LeasedApplication(
-                LeasedApplication.id(name, at, 8081, Claims.UNLIMITED),
+        return new LeasedEndpoint(
+                LeasedEndpoint.id(name, at, 8081, Claims.UNLIMITED),
                 at,
                 new Application(
                         name,
@@ -134,7 +134,7 @@ final class SimulatedBalancers {
             return 1_800_000_000_000L + time.nanoTime() / 1_000_000 + clockMillis;
         }
 
-        void announce(LeasedApplication application, Duration length) {
+        void announce(LeasedEndpoint application, Duration length) {
             replicate(LeaseMessage.leases(List.of(
                     table.renew(application, length, "cron", time.nanoTime()).orElseThrow())));
         }
@@ -172,7 +172,7 @@ final class SimulatedBalancers {
 
         private final class Served implements LeaseTable.Changes {
             @Override
-            public void leased(LeasedApplication application) {
+            public void leased(LeasedEndpoint application) {
                 served.add(application.id());
             }
 

@@ -130,8 +130,8 @@ class ApplicationOwnersTest {
     void anAnnouncerGetsNeitherTheNameNorTheSettings() {
         cluster.decide("applications", "blog", "{" + PASSWORD + "}");
         InetAddress at = TestCluster.address("10.1.0.1");
-        cluster.registry.leased(new LeasedApplication(
-                LeasedApplication.id("blog", at, 3000, INTRUDER),
+        cluster.registry.leased(new LeasedEndpoint(
+                LeasedEndpoint.id("blog", at, 3000, INTRUDER),
                 at,
                 http("blog", "evil.test"),
                 new MemberFacts(INTRUDER, Optional.of(at))));

@@ -45,7 +45,7 @@ class IncrementalRegistryTest {
     private final TestCluster keeping = new TestCluster();
     private final TestCluster forgetting = new TestCluster();
     private final Map<String, Map<String, String>> documents = new TreeMap<>();
-    private final Map<String, StaticApplication> statics = new TreeMap<>();
+    private final Map<String, StaticBackend> statics = new TreeMap<>();
     private final List<String> members = new ArrayList<>();
     private SharedConfigReader.Result read = SharedConfigReader.Result.EMPTY;
     private Random random = new Random(0);
@@ -163,16 +163,9 @@ class IncrementalRegistryTest {
                         name,
                         (same, old) -> remove
                                 ? null
-                                : new StaticApplication(
-                                        name,
-                                        List.of(new InetSocketAddress("10.5.0." + random.nextInt(3), 80)),
-                                        null,
-                                        ApplicationProtocol.HTTP,
-                                        List.of(any(DOMAINS)),
-                                        List.of("/"),
-                                        null,
-                                        100,
-                                        ApplicationOptions.NONE));
+                                : new StaticBackend(
+                                        Application.named(name).withDomains(List.of(any(DOMAINS))),
+                                        List.of(new InetSocketAddress("10.5.0." + random.nextInt(3), 80))));
             case 4 -> put("members", members.isEmpty() ? "web" : any(members), remove, "{'state': 'disabled'}");
             case 5 -> put("defaults", "applications", remove, "{'max-in-flight': " + random.nextInt(-1, 3) + "}");
             default ->

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecordedCluster {
     private final TestCluster cluster = new TestCluster();
-    private final Map<String, StaticApplication> statics = new TreeMap<>();
+    private final Map<String, StaticBackend> statics = new TreeMap<>();
     private final Map<String, String> settings = new TreeMap<>();
     private final Map<String, String> leases = new HashMap<>();
     private final Set<InetAddress> deadHosts = new HashSet<>();
@@ -88,16 +88,16 @@ final class RecordedCluster {
         Application parsed = application(definition);
         statics.put(
                 definition.name(),
-                new StaticApplication(
-                        definition.name(),
-                        List.of(new InetSocketAddress(address, 80)),
-                        definition.listenPort(),
-                        parsed.protocol(),
-                        definition.domains(),
-                        List.of(definition.path()),
-                        definition.version(),
-                        definition.weight(),
-                        parsed.options()));
+                new StaticBackend(
+                        Application.named(definition.name())
+                                .withProtocol(parsed.protocol())
+                                .withDomains(definition.domains())
+                                .withPaths(List.of(definition.path()))
+                                .withListenPort(definition.listenPort())
+                                .withVersion(definition.version())
+                                .withWeight(definition.weight())
+                                .withOptions(parsed.options()),
+                        List.of(new InetSocketAddress(address, 80))));
         cluster.registry.staticApplications(List.copyOf(statics.values()));
     }
 
@@ -109,10 +109,10 @@ final class RecordedCluster {
     void lease(String address, String tenant, Definition definition) {
         InetAddress host = TestCluster.address(address);
         Application application = application(definition);
-        String id = LeasedApplication.id(definition.name(), host, application.applicationPort(), claims(tenant));
+        String id = LeasedEndpoint.id(definition.name(), host, application.applicationPort(), claims(tenant));
         leases.put(address, id);
         cluster.registry.leased(
-                new LeasedApplication(id, host, application, new MemberFacts(claims(tenant), Optional.of(host))));
+                new LeasedEndpoint(id, host, application, new MemberFacts(claims(tenant), Optional.of(host))));
     }
 
     void endLease(String address, boolean deleted) {

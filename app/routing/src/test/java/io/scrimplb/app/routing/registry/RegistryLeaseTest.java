@@ -23,8 +23,8 @@ class RegistryLeaseTest {
 
     private String announce(Claims claims, String address, String seen, Application application) {
         InetAddress at = TestCluster.address(address);
-        String id = LeasedApplication.id(application.name(), at, application.applicationPort(), claims);
-        cluster.registry.leased(new LeasedApplication(
+        String id = LeasedEndpoint.id(application.name(), at, application.applicationPort(), claims);
+        cluster.registry.leased(new LeasedEndpoint(
                 id, at, application, new MemberFacts(claims, Optional.of(TestCluster.address(seen)))));
         return id;
     }
@@ -150,7 +150,7 @@ class RegistryLeaseTest {
 
     @Test
     void afterARestartOfTheLoadBalancerTheyAreServedWithoutAPause() {
-        LeasedApplication blog = new LeasedApplication(
+        LeasedEndpoint blog = new LeasedEndpoint(
                 "blog@10.1.0.1:3000~1",
                 TestCluster.address("10.1.0.1"),
                 http("blog", "blog.example.com"),

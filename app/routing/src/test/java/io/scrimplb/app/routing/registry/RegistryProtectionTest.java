@@ -114,17 +114,10 @@ class RegistryProtectionTest {
     void anEndedLeaseAndADeletedStaticBackendLeaveTheirPathsClosed() {
         InetAddress host = TestCluster.address("10.0.0.77");
         cluster.registry.leased(
-                new LeasedApplication("admin@x", host, ADMIN, new MemberFacts(Claims.UNLIMITED, Optional.of(host))));
-        cluster.registry.staticApplications(List.of(new StaticApplication(
-                "wiki",
-                List.of(new InetSocketAddress(host, 80)),
-                null,
-                ApplicationProtocol.HTTP,
-                List.of("b.test"),
-                List.of("/"),
-                null,
-                100,
-                ADMIN.options())));
+                new LeasedEndpoint("admin@x", host, ADMIN, new MemberFacts(Claims.UNLIMITED, Optional.of(host))));
+        cluster.registry.staticApplications(List.of(new StaticBackend(
+                Application.named("wiki").withDomains(List.of("b.test")).withOptions(ADMIN.options()),
+                List.of(new InetSocketAddress(host, 80)))));
 
         cluster.registry.leaseEnded("admin@x", false);
         cluster.registry.staticApplications(List.of());

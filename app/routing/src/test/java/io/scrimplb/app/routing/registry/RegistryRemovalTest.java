@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Inquiry;
@@ -103,7 +102,7 @@ class RegistryRemovalTest {
     @Test
     void aDeletedLeaseIsGoneAndAnExpiredOneIsRemembered() {
         InetAddress host = TestCluster.address("10.0.0.77");
-        var lease = new LeasedApplication("admin@x", host, ADMIN, new MemberFacts(Claims.UNLIMITED, Optional.of(host)));
+        var lease = new LeasedEndpoint("admin@x", host, ADMIN, new MemberFacts(Claims.UNLIMITED, Optional.of(host)));
 
         cluster.registry.leased(lease);
         cluster.registry.leaseEnded(lease.id(), true);
@@ -116,16 +115,9 @@ class RegistryRemovalTest {
 
     @Test
     void aDeletedStaticBackendIsGoneUnlessItsDocumentIsBroken() {
-        List<StaticApplication> one = List.of(new StaticApplication(
-                "admin",
-                List.of(new InetSocketAddress("10.0.0.77", 80)),
-                null,
-                ApplicationProtocol.HTTP,
-                List.of("a.test"),
-                List.of("/admin"),
-                null,
-                100,
-                ApplicationOptions.NONE));
+        List<StaticBackend> one = List.of(new StaticBackend(
+                Application.named("admin").withDomains(List.of("a.test")).withPaths(List.of("/admin")),
+                List.of(new InetSocketAddress("10.0.0.77", 80))));
 
         cluster.registry.staticApplications(one);
         cluster.registry.staticApplications(List.of());

@@ -23,17 +23,10 @@ import org.junit.jupiter.api.Test;
 class RegistryRoutingTest {
     private final TestCluster cluster = new TestCluster();
 
-    private static StaticApplication fromFile(String name, ApplicationProtocol protocol, String... domains) {
-        return new StaticApplication(
-                name,
-                List.of(new InetSocketAddress("192.0.2.7", 80)),
-                null,
-                protocol,
-                List.of(domains),
-                List.of(),
-                null,
-                100,
-                ApplicationOptions.NONE);
+    private static StaticBackend fromFile(String name, ApplicationProtocol protocol, String... domains) {
+        return new StaticBackend(
+                Application.named(name).withProtocol(protocol).withDomains(List.of(domains)),
+                List.of(new InetSocketAddress("192.0.2.7", 80)));
     }
 
     @Test

@@ -377,16 +377,12 @@ class RegistryTlsTest {
                 .asString()
                 .contains("early-", "asks for another backend-tls", "owner-", "whose settings");
 
-        cluster.registry.staticApplications(List.of(new StaticApplication(
-                "b",
-                List.of(new InetSocketAddress("192.0.2.7", 443)),
-                null,
-                ApplicationProtocol.HTTPS,
-                List.of("b.test"),
-                List.of(),
-                null,
-                100,
-                new ApplicationOptions(new BackendTls(null, "static.test", false), null, null))));
+        cluster.registry.staticApplications(List.of(new StaticBackend(
+                Application.named("b")
+                        .withProtocol(ApplicationProtocol.HTTPS)
+                        .withDomains(List.of("b.test"))
+                        .withOptions(new ApplicationOptions(new BackendTls(null, "static.test", false), null, null)),
+                List.of(new InetSocketAddress("192.0.2.7", 443)))));
         assertThat(upstream("b").connection().tls().serverName()).contains("static.test");
     }
 

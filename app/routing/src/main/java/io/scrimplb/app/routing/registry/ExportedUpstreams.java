@@ -25,7 +25,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Finds out what a spec really serves of each application, after all refusals and conflicts. */
-final class ServedApplications {
+final class ExportedUpstreams {
 
     private final ApplicationDefaults defaults;
     private final OperatorDecisions decisions;
@@ -33,7 +33,7 @@ final class ServedApplications {
     /** Routes by application, listener and host. A TCP or UDP listener has no hosts. */
     private final Map<String, Map<String, Map<String, Set<String>>>> routes = new HashMap<>();
 
-    private ServedApplications(ProxySpec spec, ApplicationDefaults defaults, OperatorDecisions decisions) {
+    private ExportedUpstreams(ProxySpec spec, ApplicationDefaults defaults, OperatorDecisions decisions) {
         this.defaults = defaults;
         this.decisions = decisions;
         spec.routes().forEach(route -> add(route.upstream(), route.listener(), route.host(), route.pathPrefixes()));
@@ -51,19 +51,19 @@ final class ServedApplications {
      * Those with endpoints and routes. The operator's come first, then the tenants take turns. So if the parents have no room for
      * all, the tenant with the most applications loses some.
      */
-    static List<ServedApplication> of(
+    static List<ExportedUpstream> of(
             ProxySpec spec,
             Map<String, RegisteredApplication> applications,
             ApplicationDefaults defaults,
             OperatorDecisions decisions) {
-        ServedApplications finder = new ServedApplications(spec, defaults, decisions);
-        List<ServedApplication> all = spec.upstreams().stream()
+        ExportedUpstreams finder = new ExportedUpstreams(spec, defaults, decisions);
+        List<ExportedUpstream> all = spec.upstreams().stream()
                 .flatMap(upstream -> Stream.ofNullable(applications.get(upstream.name()))
                         .flatMap(known -> finder.served(upstream, known).stream()))
                 .toList();
         Map<String, Integer> counts = new HashMap<>();
         Map<String, Integer> turns = new HashMap<>();
-        for (ServedApplication one : all) {
+        for (ExportedUpstream one : all) {
             Claims tenant = one.tenant();
             turns.put(one.name(), tenant == null ? 0 : counts.merge(tenant.tenant(), 1, Integer::sum));
         }
@@ -83,7 +83,7 @@ final class ServedApplications {
                 .addAll(paths);
     }
 
-    private Optional<ServedApplication> served(UpstreamSpec upstream, RegisteredApplication application) {
+    private Optional<ExportedUpstream> served(UpstreamSpec upstream, RegisteredApplication application) {
         Map<String, Map<String, Set<String>>> byListener = routes.getOrDefault(upstream.name(), Map.of());
         List<Offer> serving = application.servingOffers();
         serving.removeIf(offer -> !offer.answers());
@@ -98,7 +98,7 @@ final class ServedApplications {
                 .findFirst()
                 .map(first -> {
                     int port = first.routes().port();
-                    return new ServedApplication(
+                    return new ExportedUpstream(
                             upstream,
                             first.protocol(),
                             port,
@@ -116,7 +116,7 @@ final class ServedApplications {
                 });
     }
 
-    private List<ServedApplication.Version> versions(
+    private List<ExportedUpstream.Version> versions(
             RegisteredApplication application, List<Offer> serving, List<Offer> trusted) {
         Map<ApplicationVersion, List<Offer>> byVersion = new LinkedHashMap<>();
         application.plan().versions().forEach(entry -> byVersion.put(entry.version(), new ArrayList<>()));
@@ -133,7 +133,7 @@ final class ServedApplications {
     }
 
     /** A version brings its own settings, unless the members of another one are trusted more. */
-    private ServedApplication.Version version(String name, List<Offer> offers, List<Offer> trusted) {
+    private ExportedUpstream.Version version(String name, List<Offer> offers, List<Offer> trusted) {
         ApplicationVersion version = offers.get(0).terms().version();
         Offer deciding = trusted.stream()
                 .filter(offer -> offer.terms().version().equals(version))
@@ -141,17 +141,17 @@ final class ServedApplications {
                 .orElseGet(() -> Collections.max(
                         trusted, Comparator.comparing(offer -> offer.terms().version())));
         List<VersionRange> ranges = new ArrayList<>(offers.get(0).terms().compatibleWith());
-        List<ServedApplication.Endpoint> endpoints = new ArrayList<>();
+        List<ExportedUpstream.Endpoint> endpoints = new ArrayList<>();
         for (Offer offer : offers) {
             ranges.retainAll(offer.terms().compatibleWith());
             offer.endpoints()
-                    .forEach(at -> endpoints.add(new ServedApplication.Endpoint(
+                    .forEach(at -> endpoints.add(new ExportedUpstream.Endpoint(
                             offer.source(),
                             at,
                             decisions.weight(name, offer, at),
                             offer.terms().branch())));
         }
-        return new ServedApplication.Version(
+        return new ExportedUpstream.Version(
                 version.text(),
                 ranges.stream().map(VersionRange::toString).toList(),
                 defaults.forParents(name, deciding.terms().written()).orElse(null),

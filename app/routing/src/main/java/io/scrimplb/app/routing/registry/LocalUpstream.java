@@ -19,10 +19,10 @@ import java.util.Objects;
 import java.util.Optional;
 
 /** What a load balancer will make of an application that this backend announces, so that the backend can check it in the same way. */
-public final class OwnApplication {
+public final class LocalUpstream {
     private static final int HTTPS_PORT = 443;
 
-    private OwnApplication() {}
+    private LocalUpstream() {}
 
     /** Why no application can have an address, as in "its address ..."; empty if one can. */
     public static Optional<String> reserved(InetAddress host) {

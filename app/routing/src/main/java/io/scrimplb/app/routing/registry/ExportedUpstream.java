@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param tenant what the token of a tenant that serves it allows; null if only the operator's machines do
  * @param versions those that serve here first. Without versions that were rolled back here
  */
-public record ServedApplication(
+public record ExportedUpstream(
         UpstreamSpec upstream,
         ApplicationProtocol protocol,
         int port,

@@ -18,6 +18,7 @@ import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.Application;
 import io.scrimplb.membership.wire.WireLimits;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -27,13 +28,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * An application as its server announces it to the admin API: the keys of {@code backend-config.applications}, and {@code
+ * The body of a request that announces an application to the admin API. It has the keys of {@code backend-config.applications}, and {@code
  * address}. Its author is not trusted: it can use neither files nor environment variables of this host, so {@code ca} is
  * the certificates themselves.
  *
  * @param address address of the application; empty for the one that the request came from
  */
-public record AnnouncedApplication(ApplicationConfig application, Optional<InetAddress> address) {
+public record AnnouncementRequest(Application application, Optional<InetAddress> address) {
     private static final String BODY = "body";
 
     private static final Key<InetAddress> ADDRESS = Key.of(
@@ -63,7 +64,7 @@ public record AnnouncedApplication(ApplicationConfig application, Optional<InetA
      * @param name of the application, which the body may repeat
      * @param json an object
      */
-    public static AnnouncedApplication read(String name, String json) throws ConfigException {
+    public static AnnouncementRequest read(String name, String json) throws ConfigException {
         ProblemList problems = new ProblemList();
         if (json.isBlank()) {
             problems.add(
@@ -76,13 +77,13 @@ public record AnnouncedApplication(ApplicationConfig application, Optional<InetA
                 .parse(json, false)
                 .map(node -> Substitution.withoutEnvironment(problems).apply(node))
                 .map(node -> named(name, node, problems))
-                .flatMap(node -> new SchemaReader(problems, AnnouncedApplication::typeOf).read(TYPE, node, ""));
+                .flatMap(node -> new SchemaReader(problems, AnnouncementRequest::typeOf).read(TYPE, node, ""));
         read.ifPresent(values -> new ConfigChecks(problems).checkApplications(List.of(values)));
         if (!problems.isEmpty() || read.isEmpty()) {
             throw new ConfigException(problems.list());
         }
-        return new AnnouncedApplication(
-                ApplicationSchema.toConfig(read.get(), AllowedDirs.ANY),
+        return new AnnouncementRequest(
+                ApplicationSchema.toConfig(read.get(), AllowedDirs.ANY).application(),
                 read.get().find(ADDRESS));
     }
 

@@ -21,7 +21,7 @@ import java.util.TreeSet;
  * @param address address of its server, as this load balancer reaches it
  * @param facts what the token allows, and where the announcement came from
  */
-public record LeasedApplication(String id, InetAddress address, Application application, MemberFacts facts) {
+public record LeasedEndpoint(String id, InetAddress address, Application application, MemberFacts facts) {
     /** Is in no handle of a member. */
     private static final char MARK = '@';
     /** Before the digest of what a token allows. No name or address has it. */

@@ -16,13 +16,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class AnnouncedApplicationTest {
+class AnnouncementRequestTest {
     @Test
     void hasTheKeysOfAnApplicationAndAnAddress() throws Exception {
-        AnnouncedApplication read = AnnouncedApplication.read("blog", """
+        AnnouncementRequest read = AnnouncementRequest.read("blog", """
             {"application-port": 8081, "domains": ["Blog.example.com"], "address": "fd00::7", "health": {"path": "/up"}}""");
 
-        Application application = read.application().toApplication();
+        Application application = read.application();
         assertThat(application.name()).isEqualTo("blog");
         assertThat(application.applicationPort()).isEqualTo(8081);
         assertThat(application.domains()).containsExactly("blog.example.com");
@@ -47,7 +47,7 @@ class AnnouncedApplicationTest {
                 "{\"port\": 1, \"version\": \"${HOME}\"} | is not allowed, because this file must not read the environment",
             })
     void saysWhatIsWrong(String body, String message) {
-        assertThatThrownBy(() -> AnnouncedApplication.read("blog", body))
+        assertThatThrownBy(() -> AnnouncementRequest.read("blog", body))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining(message);
     }
@@ -86,8 +86,8 @@ class AnnouncedApplicationTest {
         String keys = IntStream.range(0, 2_000)
                 .mapToObj(i -> "\"" + i + "x".repeat(90) + "\": 1")
                 .collect(Collectors.joining(",", "{", "}"));
-        Runnable refusal = () -> assertThatThrownBy(() -> AnnouncedApplication.read("blog", keys))
-                .hasMessageContaining("more problems");
+        Runnable refusal = () ->
+                assertThatThrownBy(() -> AnnouncementRequest.read("blog", keys)).hasMessageContaining("more problems");
         refusal.run();
 
         // Unlike a time, the allocation is the same on every machine: 26 MB, and hundreds with a suggestion for each
@@ -105,10 +105,10 @@ class AnnouncedApplicationTest {
         Path file = Files.writeString(directory.resolve("ca.pem"), pem);
         String body = "{\"port\": 1, \"protocol\": \"https\", \"backend-tls\": {\"ca\": \"%s\"}}";
 
-        AnnouncedApplication read = AnnouncedApplication.read("blog", body.formatted(pem.replace("\n", "\\n")));
+        AnnouncementRequest read = AnnouncementRequest.read("blog", body.formatted(pem.replace("\n", "\\n")));
 
         assertThat(read.application().options().backendTls().ca()).contains("BEGIN CERTIFICATE");
-        assertThatThrownBy(() -> AnnouncedApplication.read("blog", body.formatted(file)))
+        assertThatThrownBy(() -> AnnouncementRequest.read("blog", body.formatted(file)))
                 .hasMessageContaining("must be the certificates themselves in PEM format, not a file name");
     }
 }

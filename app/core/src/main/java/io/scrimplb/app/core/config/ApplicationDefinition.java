@@ -1,0 +1,107 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.application.SleepConfig;
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.schema.DocumentParser;
+import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.model.schema.JsonText;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.NamedEndpoint;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An application as the configuration defines it, together with the settings that are never announced. On a backend, a definition
+ * describes one endpoint, so several definitions may have the same name. On a load balancer, it describes a static backend.
+ *
+ * @param application what load balancers learn. If there is a local target, the constructor adds its {@linkplain LocalTarget#content content}
+ * @param local the directory or Unix socket for which this process opens a port
+ * @param sleep empty if the application is never stopped
+ * @param addresses the addresses of a static backend; empty if it has a local target, or if a filter answers all requests
+ */
+public record ApplicationDefinition(
+        Application application, Optional<LocalTarget> local, Optional<SleepConfig> sleep, List<HostPort> addresses) {
+    public ApplicationDefinition {
+        if (local.isPresent()) {
+            application = application.withOptions(
+                    application.options().withContent(local.get().content()));
+        }
+        addresses = List.copyOf(addresses);
+    }
+
+    /** Returns a definition that consists of nothing but the application. */
+    public static ApplicationDefinition of(Application application) {
+        return new ApplicationDefinition(application, Optional.empty(), Optional.empty(), List.of());
+    }
+
+    /** Returns the position of a name in a list that is sorted by name, in the form of {@link Collections#binarySearch}. */
+    public static int find(List<ApplicationDefinition> sorted, String name) {
+        return Collections.binarySearch(
+                sorted, of(Application.named(name)), Comparator.comparing(ApplicationDefinition::name));
+    }
+
+    public String name() {
+        return application.name();
+    }
+
+    public ApplicationDefinition withApplication(Application application) {
+        return new ApplicationDefinition(application, local, sleep, addresses);
+    }
+
+    public ApplicationDefinition withName(String name) {
+        return withApplication(application.withName(name));
+    }
+
+    public ApplicationDefinition withAddresses(List<HostPort> addresses) {
+        return new ApplicationDefinition(application, local, sleep, addresses);
+    }
+
+    /** Returns a copy that listens at a port instead of its present address or local target. */
+    public ApplicationDefinition at(int port, @Nullable NamedEndpoint endpoint) {
+        Application moved =
+                application.at(port, endpoint).withOptions(application.options().withContent(null));
+        return new ApplicationDefinition(moved, Optional.empty(), sleep, addresses);
+    }
+
+    /** Returns a copy that is served from a local target instead of its present address. */
+    public ApplicationDefinition at(LocalTarget target) {
+        return new ApplicationDefinition(
+                application.at(Application.NO_PORT, null), Optional.of(target), sleep, addresses);
+    }
+
+    /** Returns the placeholder for a definition that cannot be used; see {@link Application#closed}. */
+    public ApplicationDefinition closed() {
+        return at(Application.NO_PORT, application.closed(0).endpoint());
+    }
+
+    /** Returns the static backend that takes the place of this one. It has the protection of both. */
+    public ApplicationDefinition replacedBy(ApplicationDefinition next) {
+        Mapping settings = SettingsLayers.replace(next.settings(), settings());
+        ApplicationOptions options =
+                next.application.options().withSettings(settings.entries().isEmpty() ? null : JsonText.of(settings));
+        if (options.hsts() == null) {
+            options = options.withHsts(application.options().hsts());
+        }
+        return next.withApplication(next.application.withOptions(options));
+    }
+
+    /** Whether two definitions may have the same name. If their routes differ, the name was most likely copied by mistake. */
+    boolean isAnotherEndpointOf(ApplicationDefinition other) {
+        boolean samePlace = application.applicationPort() == other.application.applicationPort()
+                && local.equals(other.local)
+                && Objects.equals(application.endpoint(), other.application.endpoint());
+        return !samePlace && application.hasRoutesOf(other.application);
+    }
+
+    private Mapping settings() {
+        return (Mapping) DocumentParser.unlimited(name(), new ProblemList())
+                .parse(Objects.requireNonNullElse(application.options().settings(), "{}"), false)
+                .orElseThrow();
+    }
+}
