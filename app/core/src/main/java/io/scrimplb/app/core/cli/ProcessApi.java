@@ -7,6 +7,8 @@ import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.Suggestion;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.seed.io.JsonBindingException;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -111,6 +113,21 @@ public final class ProcessApi {
     /** Empty if the process does not have this resource. */
     public Optional<JsonNode> find(String target) {
         return ask(() -> client.get(target, ANSWER));
+    }
+
+    /**
+     * Reads a response, or a part of it, as a record.
+     *
+     * @throws CommandFailure if the response does not have that form
+     */
+    public static <T> T bind(JsonNode response, Class<T> type) {
+        try {
+            return JsonBinding.STANDARD.fromTree(response, type);
+        } catch (JsonBindingException e) {
+            throw new CommandFailure(
+                    ExitCode.FAILURE,
+                    "cannot read the response of the running process (" + e.getMessage() + "); check that it has the same version as this command");
+        }
     }
 
     @FunctionalInterface

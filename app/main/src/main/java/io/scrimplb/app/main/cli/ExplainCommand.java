@@ -7,6 +7,7 @@ import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
+import io.scrimplb.app.routing.api.ExplainReport;
 import io.scrimplb.proxy.explain.HypotheticalRequest;
 import java.net.InetAddress;
 import java.net.URLEncoder;
@@ -85,12 +86,13 @@ final class ExplainCommand implements Callable<Integer> {
                         ExitCode.FAILURE,
                         process.address() + " is no load balancer of this version; run this where one runs, or name its"
                                 + " address with --admin-address"));
+        ExplainReport report = ProcessApi.bind(explanation, ExplainReport.class);
         if (json.getValue() == null) {
-            new ExplainText(context.out()).print(explanation);
+            new ExplainText(context.out()).print(report);
         } else {
             context.out().println(explanation.toPrettyString());
         }
-        return explanation.path("served").asBoolean() ? ExitCode.OK : ExitCode.FAILURE;
+        return report.served() ? ExitCode.OK : ExitCode.FAILURE;
     }
 
     private String target() {

@@ -1,11 +1,19 @@
 package io.scrimplb.app.main.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.cli.TextTable;
+import io.scrimplb.app.routing.api.ExplainReport;
+import io.scrimplb.app.routing.api.ExplainReport.Balancing;
+import io.scrimplb.app.routing.api.ExplainReport.Certificate;
+import io.scrimplb.app.routing.api.ExplainReport.Endpoint;
+import io.scrimplb.app.routing.api.ExplainReport.Filter;
+import io.scrimplb.app.routing.api.ExplainReport.Objection;
+import io.scrimplb.app.routing.api.ExplainReport.Owner;
+import io.scrimplb.app.routing.api.ExplainReport.Request;
+import io.scrimplb.app.routing.api.ExplainReport.Result;
+import io.scrimplb.proxy.explain.Explanation.RouteStep;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
@@ -21,146 +29,99 @@ final class ExplainText {
         this.out = out;
     }
 
-    void print(JsonNode explanation) {
-        for (JsonNode request : explanation.path("requests")) {
-            request(request);
+    void print(ExplainReport report) {
+        for (Request request : report.requests()) {
+            printRequest(request);
             out.println();
         }
-        for (JsonNode sentence : explanation.path("advice")) {
-            line("advice", sentence.asText());
-        }
+        report.advice().forEach(sentence -> line("advice", sentence));
     }
 
-    private void request(JsonNode request) {
-        line("url", request.path("url").asText());
-        JsonNode listener = request.path("listener");
-        if (!listener.isMissingNode()) {
-            line(
-                    "listener",
-                    listener.path("address").asText() + ", "
-                            + listener.path("protocol").asText());
+    private void printRequest(Request request) {
+        line("url", request.url());
+        request.listener().ifPresent(listener -> line("listener", listener.address() + ", " + listener.protocol()));
+        request.certificate().ifPresent(certificate -> line("certificate", describe(certificate)));
+        printFilters(request, Owner.LISTENER);
+        request.route().ifPresent(route -> line("route", describe(route)));
+        for (RouteStep other : request.otherRoutes()) {
+            line("", "not " + describe(other) + (other.matches() ? ", less exact" : ", other path"));
         }
-        JsonNode certificate = request.path("certificate");
-        if (!certificate.isMissingNode()) {
-            String hosts = words(certificate.path("hosts"));
-            line(
-                    "certificate",
-                    (certificate.path("valid").asBoolean() ? "" : "NOT VALID here: ")
-                            + (hosts.isEmpty() ? certificate.path("name").asText() : hosts) + ", until "
-                            + time(certificate.path("not-after")));
-        }
-        filters(request, "listener");
-        if (request.has("route")) {
-            line("route", route(request.path("route")));
-        }
-        for (JsonNode other : request.path("other-routes")) {
-            line("", "not " + route(other) + (other.path("matches").asBoolean() ? ", less exact" : ", other path"));
-        }
-        filters(request, "application");
-        if (request.has("application")) {
-            application(request.path("application"));
-        }
-        line("result", result(request.path("result")));
+        printFilters(request, Owner.APPLICATION);
+        request.application().ifPresent(this::printBalancing);
+        line("result", describe(request.result()));
     }
 
-    /** @param of what they belong to */
-    private void filters(JsonNode request, String of) {
-        for (JsonNode filter : request.path("filters")) {
-            boolean passes = filter.path("passes").asBoolean();
-            // Those of the listener have nothing to do with most requests.
-            if (filter.path("of").asText().equals(of) && (!passes || of.equals("application"))) {
-                line(
-                        "filter",
-                        filter.path("name").asText() + " "
-                                + filter.path("effect").asText());
+    private void printFilters(Request request, Owner owner) {
+        for (Filter filter : request.filters()) {
+            // A listener's filters do not concern most requests, so they are shown only if they stop this request.
+            if (filter.of() == owner && (!filter.passes() || owner == Owner.APPLICATION)) {
+                line("filter", filter.name() + " " + filter.effect());
             }
         }
     }
 
-    private static String route(JsonNode route) {
-        String application = route.path("application").asText();
-        return route.path("host").asText() + route.path("path").asText() + " -> "
-                + (application.isEmpty() ? "no application" : application);
+    private static String describe(Certificate certificate) {
+        String hosts = certificate.hosts().isEmpty() ? certificate.name() : String.join(", ", certificate.hosts());
+        return (certificate.valid() ? "" : "NOT VALID here: ") + hosts + ", until " + inSeconds(certificate.notAfter());
     }
 
-    private static String result(JsonNode result) {
-        String message = result.path("message").asText();
-        return switch (result.path("kind").asText()) {
-            case "forwarded" -> "goes " + message;
-            case "tried" -> "goes " + message;
-            case "answered" -> "the load balancer answers " + message;
-            default -> message;
+    private static String describe(RouteStep route) {
+        return route.host() + route.path() + " -> " + (route.application().isEmpty() ? "no application" : route.application());
+    }
+
+    private static String describe(Result result) {
+        return switch (result.kind()) {
+            case FORWARDED, TRIED -> "goes " + result.message();
+            case ANSWERED -> "the load balancer answers " + result.message();
+            default -> result.message();
         };
     }
 
-    private void application(JsonNode application) {
-        line("application", application.path("name").asText());
-        line(
-                "balance",
-                application.path("balance").asText() + ": "
-                        + application.path("choice").asText());
-        if (application.path("endpoints").isEmpty()) {
+    private void printBalancing(Balancing balancing) {
+        line("application", balancing.name());
+        line("balance", balancing.balance() + ": " + balancing.choice());
+        if (balancing.endpoints().isEmpty()) {
             line("endpoints", "none");
         } else {
-            endpoints(application);
+            printEndpoints(balancing.endpoints());
         }
-        if (application.path("waiting").asInt() > 0) {
-            line("waiting", application.path("waiting").asText() + " requests wait for an endpoint");
+        if (balancing.waiting() > 0) {
+            line("waiting", balancing.waiting() + " requests wait for an endpoint");
         }
     }
 
-    private void endpoints(JsonNode application) {
-        TextTable table = new TextTable("ENDPOINT", " WEIGHT", " IN FLIGHT", " SHARE", rating(application));
-        for (JsonNode endpoint : application.path("endpoints")) {
-            String limit = endpoint.has("max-in-flight")
-                    ? "/" + endpoint.path("max-in-flight").asText()
-                    : "";
-            JsonNode rating = endpoint.path("rating");
+    private void printEndpoints(List<Endpoint> endpoints) {
+        TextTable table = new TextTable("ENDPOINT", " WEIGHT", " IN FLIGHT", " SHARE", ratingHeading(endpoints));
+        for (Endpoint endpoint : endpoints) {
             table.row(
-                    endpoint.path("target").asText(),
-                    endpoint.path("weight").asText(),
-                    endpoint.path("in-flight").asText() + limit,
-                    endpoint.has("share")
-                            ? Math.round(100 * endpoint.path("share").asDouble()) + " %"
-                            : "-",
-                    rating.isEmpty() ? "" : rating.elements().next().asText());
+                    endpoint.target(),
+                    String.valueOf(endpoint.weight()),
+                    endpoint.inFlight() + endpoint.maxInFlight().map(limit -> "/" + limit).orElse(""),
+                    endpoint.share().map(share -> Math.round(100 * share) + " %").orElse("-"),
+                    endpoint.rating().values().stream().findAny().map(String::valueOf).orElse(""));
         }
         Iterator<String> lines = table.lines(COLUMNS - 2).iterator();
         out.println("  " + lines.next());
-        for (JsonNode endpoint : application.path("endpoints")) {
+        for (Endpoint endpoint : endpoints) {
             out.println("  " + lines.next());
-            for (JsonNode objection : endpoint.path("objections")) {
-                String since = objection.has("since") ? " since " + time(objection.path("since")) : "";
-                wrapped(
-                        "    ",
-                        objection.path("condition").asText() + since + ": "
-                                + objection.path("reason").asText());
+            for (Objection objection : endpoint.objections()) {
+                String since = objection.since().map(time -> " since " + inSeconds(time)).orElse("");
+                wrapped("    ", objection.condition() + since + ": " + objection.reason());
             }
         }
     }
 
-    /** What the numbers of the policy mean. */
-    private static String rating(JsonNode application) {
-        for (JsonNode endpoint : application.path("endpoints")) {
-            if (endpoint.path("rating").fieldNames().hasNext()) {
-                return endpoint.path("rating")
-                        .fieldNames()
-                        .next()
-                        .replace('-', ' ')
-                        .toUpperCase(Locale.ROOT);
-            }
-        }
-        return "";
+    /** Returns the name of the measure by which the policy compares endpoints, or an empty string. */
+    private static String ratingHeading(List<Endpoint> endpoints) {
+        return endpoints.stream()
+                .flatMap(endpoint -> endpoint.rating().keySet().stream())
+                .findFirst()
+                .map(measure -> measure.replace('-', ' ').toUpperCase(Locale.ROOT))
+                .orElse("");
     }
 
-    private static Instant time(JsonNode text) {
-        return Instant.parse(text.asText()).truncatedTo(ChronoUnit.SECONDS);
-    }
-
-    private static String words(JsonNode list) {
-        List<String> words = new ArrayList<>();
-        list.forEach(word -> words.add(word.asText()));
-        return String.join(", ", words);
+    private static Instant inSeconds(Instant time) {
+        return time.truncatedTo(ChronoUnit.SECONDS);
     }
 
     private void line(String name, String text) {

@@ -9,8 +9,9 @@ import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.proxy.explain.Explanation;
 import io.scrimplb.proxy.explain.HypotheticalRequest;
-import java.io.IOException;
+import io.scrimplb.seed.io.JsonBinding;
 import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +46,7 @@ public final class ExplainResource {
         return new Resource("GET", "/api/v1/explain", Access.READ, this::answer);
     }
 
-    private Reply answer(AdminRequest request) throws IOException {
+    private Reply answer(AdminRequest request) {
         Optional<String> url = request.parameter("url");
         if (url.isEmpty()) {
             return Reply.text(
@@ -72,7 +73,8 @@ public final class ExplainResource {
             last = HypotheticalRequest.of(location.get(), asked.method(), asked.headers(), asked.client());
             steps.add(explain(last));
         }
-        return Reply.json(200, ExplainJson.write(steps, advice.about(last, steps.get(steps.size() - 1)), withPaths));
+        ExplainReport report = ExplainReport.of(steps, advice.about(last, steps.get(steps.size() - 1)), withPaths);
+        return Reply.json(200, JsonBinding.STANDARD.toText(report).getBytes(StandardCharsets.UTF_8));
     }
 
     /** One at a time, because it may take some ten milliseconds of computing, and never more than one core from the proxy. */
