@@ -157,7 +157,8 @@ public final class JsonTrees {
         return bytes.toByteArray();
     }
 
-    private static void write(JsonNode node, JsonGenerator to) throws IOException {
+    /** Writes a tree as the next value of a document that is being streamed. */
+    public static void write(JsonNode node, JsonGenerator to) throws IOException {
         switch (node.getNodeType()) {
             case OBJECT -> {
                 to.writeStartObject();

@@ -126,7 +126,8 @@ public final class ProcessApi {
         } catch (JsonBindingException e) {
             throw new CommandFailure(
                     ExitCode.FAILURE,
-                    "cannot read the response of the running process (" + e.getMessage() + "); check that it has the same version as this command");
+                    "cannot read the response of the running process (" + e.getMessage()
+                            + "); check that it has the same version as this command");
         }
     }
 

@@ -66,7 +66,8 @@ final class ExplainText {
     }
 
     private static String describe(RouteStep route) {
-        return route.host() + route.path() + " -> " + (route.application().isEmpty() ? "no application" : route.application());
+        return route.host() + route.path() + " -> "
+                + (route.application().isEmpty() ? "no application" : route.application());
     }
 
     private static String describe(Result result) {
@@ -96,16 +97,25 @@ final class ExplainText {
             table.row(
                     endpoint.target(),
                     String.valueOf(endpoint.weight()),
-                    endpoint.inFlight() + endpoint.maxInFlight().map(limit -> "/" + limit).orElse(""),
-                    endpoint.share().map(share -> Math.round(100 * share) + " %").orElse("-"),
-                    endpoint.rating().values().stream().findAny().map(String::valueOf).orElse(""));
+                    endpoint.inFlight()
+                            + endpoint.maxInFlight().map(limit -> "/" + limit).orElse(""),
+                    endpoint.share()
+                            .map(share -> Math.round(100 * share) + " %")
+                            .orElse("-"),
+                    endpoint.rating().values().stream()
+                            .findAny()
+                            .map(String::valueOf)
+                            .orElse(""));
         }
         Iterator<String> lines = table.lines(COLUMNS - 2).iterator();
         out.println("  " + lines.next());
         for (Endpoint endpoint : endpoints) {
             out.println("  " + lines.next());
             for (Objection objection : endpoint.objections()) {
-                String since = objection.since().map(time -> " since " + inSeconds(time)).orElse("");
+                String since = objection
+                        .since()
+                        .map(time -> " since " + inSeconds(time))
+                        .orElse("");
                 wrapped("    ", objection.condition() + since + ": " + objection.reason());
             }
         }

@@ -10,9 +10,9 @@ import io.scrimplb.app.core.cli.FigureText;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.TextTable;
 import io.scrimplb.app.core.config.LoadedConfig;
-import io.scrimplb.app.monitoring.report.StatusView;
-import io.scrimplb.app.monitoring.report.StatusView.App;
-import io.scrimplb.app.monitoring.report.StatusView.Member;
+import io.scrimplb.app.monitoring.report.ApplicationEntry;
+import io.scrimplb.app.routing.status.MemberEntry;
+import io.scrimplb.membership.Role;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;
@@ -69,7 +69,7 @@ public final class StatusCommand implements Callable<Integer> {
         StatusReader reader = new StatusReader(process);
         Optional<String> name = application.get();
         if (name.isPresent()) {
-            ApplicationReport report = new ApplicationReport(process, reader, name.get());
+            ApplicationDetails report = new ApplicationDetails(process, reader, name.get());
             if (json.getValue() == null) {
                 report.print(context.out());
             } else {
@@ -104,19 +104,19 @@ public final class StatusCommand implements Callable<Integer> {
         }
         out.println();
         TextTable members = new TextTable("MEMBER", "ROLE", "ADDRESS", "STATE");
-        for (Member member : first(fleet.members())) {
+        for (MemberEntry member : first(fleet.members())) {
             boolean silent = fleet.unanswered().contains(member.name());
             members.row(
                     member.name(),
-                    member.role().replace('-', ' '),
+                    StatusSummary.name(member.role()),
                     member.address(),
                     silent ? "does not answer" : member.state());
         }
         members.lines(Integer.MAX_VALUE).forEach(out::println);
         more(fleet.members(), out);
         List<String> versions = fleet.applications().stream()
-                .flatMap(application ->
-                        application.versions().stream().map(text -> "- " + application.name() + " " + text))
+                .flatMap(application -> StatusSummary.versions(application).stream()
+                        .map(text -> "- " + application.name() + " " + text))
                 .toList();
         if (!versions.isEmpty()) {
             out.println();
@@ -130,7 +130,7 @@ public final class StatusCommand implements Callable<Integer> {
             fleet.problems().stream()
                     .limit(MAX_PROBLEMS)
                     .forEach(problem ->
-                            out.println("- " + (problem.error() ? "error: " : "warning: ") + problem.sentence()));
+                            out.println("- " + (problem.isError() ? "error: " : "warning: ") + problem.sentence()));
             if (fleet.problems().size() > MAX_PROBLEMS) {
                 out.println("… and " + (fleet.problems().size() - MAX_PROBLEMS) + " more");
             }
@@ -156,17 +156,19 @@ public final class StatusCommand implements Callable<Integer> {
     private static List<String> applications(StatusView fleet) {
         TextTable table =
                 new TextTable("APPLICATION", "STATE", " ENDPOINTS", " REQ/S", " ERRORS/S", " P50", " P99", "DOMAINS");
-        List<App> sorted =
-                fleet.applications().stream().sorted(StatusSummary.BY_TROUBLE).toList();
-        for (App application : first(sorted)) {
+        List<ApplicationEntry> sorted = fleet.applications().stream()
+                .sorted(StatusSummary.byTrouble(fleet))
+                .toList();
+        for (ApplicationEntry application : first(sorted)) {
             table.row(
                     application.name(),
-                    StatusSummary.state(application),
-                    application.fit() + "/" + application.endpoints().size(),
-                    FigureText.rate(application.figures().requests()),
-                    FigureText.rate(application.figures().errors()),
-                    FigureText.time(application.figures().median()),
-                    FigureText.time(application.figures().p99()),
+                    StatusSummary.state(fleet, application),
+                    application.servingEndpoints() + "/"
+                            + application.endpoints().size(),
+                    FigureText.rate(application.figures().requestsPerSecond()),
+                    FigureText.rate(application.figures().errorsPerSecond()),
+                    FigureText.time(application.figures().p50Seconds().orElse(Double.NaN)),
+                    FigureText.time(application.figures().p99Seconds().orElse(Double.NaN)),
                     places(application));
         }
         List<String> lines = table.lines(Integer.MAX_VALUE);
@@ -178,11 +180,12 @@ public final class StatusCommand implements Callable<Integer> {
 
     private static List<String> offered(StatusView fleet) {
         TextTable table = new TextTable("OFFERS", "ROUTES");
-        first(fleet.applications()).forEach(application -> table.row(application.nameAtBackend(), places(application)));
+        first(fleet.applications())
+                .forEach(application -> table.row(StatusSummary.nameAtBackend(application), places(application)));
         return table.lines(Integer.MAX_VALUE);
     }
 
-    private static String places(App application) {
+    private static String places(ApplicationEntry application) {
         int more = application.domains().size() - 1;
         return more < 0 ? "" : application.domains().get(0) + (more > 0 ? " and " + more + " more" : "");
     }
@@ -191,11 +194,10 @@ public final class StatusCommand implements Callable<Integer> {
         String offered = fleet.applications().size() == 1
                 ? fleet.applications().get(0).name()
                 : fleet.applications().size() + " applications";
-        boolean joined =
-                fleet.members().stream().anyMatch(member -> member.role().equals("load-balancer"));
+        boolean joined = fleet.members().stream().anyMatch(member -> member.role() == Role.LOAD_BALANCER);
         return joined
                 ? "This backend offers " + offered + " to "
-                        + StatusSummary.count(fleet, "load-balancer", "load balancer")
+                        + StatusSummary.count(fleet, Role.LOAD_BALANCER)
                         + (fleet.problems().isEmpty()
                                 ? "."
                                 : ": " + fleet.problems().get(0).sentence())

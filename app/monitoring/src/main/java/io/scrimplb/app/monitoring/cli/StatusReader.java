@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.cli.ProcessApi;
-import io.scrimplb.app.monitoring.report.StatusView;
 
 /** Asks a process how the cluster does. Thread-safe. */
 final class StatusReader {

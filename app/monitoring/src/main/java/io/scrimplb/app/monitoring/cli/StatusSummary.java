@@ -1,9 +1,13 @@
 package io.scrimplb.app.monitoring.cli;
 
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.monitoring.report.StatusView;
-import io.scrimplb.app.monitoring.report.StatusView.App;
-import io.scrimplb.app.monitoring.report.StatusView.Endpoint;
+import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.monitoring.report.ApplicationEntry;
+import io.scrimplb.app.monitoring.report.ApplicationEntry.Condition;
+import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
+import io.scrimplb.app.routing.rollout.RolloutPlan;
+import io.scrimplb.app.routing.status.ProblemEntry;
+import io.scrimplb.membership.Role;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -14,15 +18,17 @@ final class StatusSummary {
     /** Conditions of problems, the worst first. */
     private static final List<String> WORST = List.of(Problem.DOWN, Problem.FAILING, Problem.DEGRADED);
 
-    /** The worst first, then those with most errors, then by name. */
-    static final Comparator<App> BY_TROUBLE = Comparator.comparingInt(StatusSummary::rank)
-            .thenComparing(application -> -application.figures().errors())
-            .thenComparing(App::name);
-
     private StatusSummary() {}
 
-    private static int rank(App application) {
-        return application.problems().stream()
+    /** The worst first, then those with most errors, then by name. */
+    static Comparator<ApplicationEntry> byTrouble(StatusView fleet) {
+        return Comparator.comparingInt((ApplicationEntry application) -> rank(fleet.problemsOf(application)))
+                .thenComparing(application -> -application.figures().errorsPerSecond())
+                .thenComparing(ApplicationEntry::name);
+    }
+
+    private static int rank(List<ProblemEntry> problems) {
+        return problems.stream()
                 .mapToInt(problem ->
                         WORST.contains(problem.condition()) ? WORST.indexOf(problem.condition()) : WORST.size())
                 .min()
@@ -30,32 +36,48 @@ final class StatusSummary {
     }
 
     /** Whether clients get the message of a maintenance. */
-    private static boolean isClosed(App application) {
-        return application.causes().getOrDefault("maintenance", 0.0) > 0;
+    private static boolean isClosed(ApplicationEntry application) {
+        return application.errors().getOrDefault("maintenance", 0.0) > 0;
     }
 
     /** The state of an application in a few words. */
-    static String state(App application) {
-        String out = application.endpoints().isEmpty()
+    static String state(StatusView fleet, ApplicationEntry application) {
+        List<Condition> conditions =
+                application.endpoints().stream().map(Endpoint::condition).toList();
+        String out = conditions.isEmpty()
                 ? "no endpoint"
-                : application.endpoints().stream()
-                        .filter(Endpoint::troubled)
-                        .map(Endpoint::state)
+                : conditions.stream()
+                        .filter(Condition::isTroubled)
+                        .map(Condition::state)
                         .distinct()
                         .sorted()
                         .collect(Collectors.joining(", "));
         String detail = out.isEmpty() ? "" : ": " + out;
-        if (!application.problems().isEmpty()) {
-            return (rank(application) < WORST.size() ? WORST.get(rank(application)) : "needs attention") + detail;
+        List<ProblemEntry> problems = fleet.problemsOf(application);
+        if (!problems.isEmpty()) {
+            return (rank(problems) < WORST.size() ? WORST.get(rank(problems)) : "needs attention") + detail;
         }
         if (isClosed(application)) {
             return "maintenance";
         }
-        List<Endpoint> fit =
-                application.endpoints().stream().filter(Endpoint::fit).toList();
-        return fit.isEmpty()
+        List<Condition> serving = conditions.stream().filter(Condition::serves).toList();
+        return serving.isEmpty()
                 ? out
-                : (fit.stream().allMatch(Endpoint::isHeld) ? fit.get(0).state() : "ok") + detail;
+                : (serving.stream().allMatch(Condition::isHeld) ? serving.get(0).state() : "ok") + detail;
+    }
+
+    /** Returns one sentence about each version that does not simply serve. */
+    static List<String> versions(ApplicationEntry application) {
+        return application.versions().stream()
+                .filter(version -> version.state() != RolloutPlan.Role.SERVING)
+                .map(version -> ApplicationVersion.of(version.version()) + " " + version.why()
+                        + version.progress().map(progress -> "; " + progress).orElse(""))
+                .toList();
+    }
+
+    /** A backend lists an endpoint of an application only while the application sleeps. */
+    static String nameAtBackend(ApplicationEntry application) {
+        return application.name() + (application.endpoints().isEmpty() ? "" : " (sleeping)");
     }
 
     /** One sentence about the cluster, with cause and cure if something is wrong. */
@@ -63,11 +85,10 @@ final class StatusSummary {
         return trouble(fleet)
                 .orElseGet(() -> "No known problem: "
                         + count(fleet.applications().size(), "application")
-                        + (fleet.members().stream()
-                                        .anyMatch(member -> member.role().equals("backend"))
-                                ? " on " + count(fleet, "backend", "backend")
+                        + (fleet.members().stream().anyMatch(member -> member.role() == Role.BACKEND)
+                                ? " on " + count(fleet, Role.BACKEND)
                                 : "")
-                        + ", served by " + count(fleet, "load-balancer", "load balancer"));
+                        + ", served by " + count(fleet, Role.LOAD_BALANCER));
     }
 
     /** The first problem, or else what keeps clients from being served. */
@@ -83,7 +104,7 @@ final class StatusSummary {
         }
         List<String> closed = fleet.applications().stream()
                 .filter(StatusSummary::isClosed)
-                .map(App::name)
+                .map(ApplicationEntry::name)
                 .toList();
         return closed.isEmpty()
                 ? Optional.empty()
@@ -92,12 +113,13 @@ final class StatusSummary {
     }
 
     /** Number and name of the members with a role. */
-    static String count(StatusView fleet, String role, String name) {
+    static String count(StatusView fleet, Role role) {
         return count(
-                fleet.members().stream()
-                        .filter(member -> member.role().equals(role))
-                        .count(),
-                name);
+                fleet.members().stream().filter(member -> member.role() == role).count(), name(role));
+    }
+
+    static String name(Role role) {
+        return role == Role.LOAD_BALANCER ? "load balancer" : "backend";
     }
 
     private static String count(long count, String name) {

@@ -2,10 +2,9 @@ package io.scrimplb.app.monitoring.cli;
 
 import io.scrimplb.app.core.cli.FigureText;
 import io.scrimplb.app.core.cli.TextTable;
-import io.scrimplb.app.monitoring.report.StatusView;
-import io.scrimplb.app.monitoring.report.StatusView.App;
-import io.scrimplb.app.monitoring.report.StatusView.Endpoint;
-import io.scrimplb.app.monitoring.report.StatusView.Figures;
+import io.scrimplb.app.monitoring.report.ApplicationEntry;
+import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
+import io.scrimplb.app.routing.traffic.TrafficFigures;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -31,17 +30,17 @@ final class TopTable {
             this.text = text;
         }
 
-        private double value(Figures figures) {
+        private double value(TrafficFigures figures) {
             return switch (this) {
-                case REQUESTS -> figures.requests();
-                case ERRORS -> figures.errors();
-                case P99 -> Double.isNaN(figures.p99()) ? 0 : figures.p99();
+                case REQUESTS -> figures.requestsPerSecond();
+                case ERRORS -> figures.errorsPerSecond();
+                case P99 -> figures.p99Seconds().orElse(0.0);
                 case IN_FLIGHT -> figures.inFlight();
             };
         }
     }
 
-    private record Row(String name, String where, String state, Figures figures) {
+    private record Row(String name, String where, String state, TrafficFigures figures) {
         String id() {
             return name + " " + where;
         }
@@ -81,14 +80,14 @@ final class TopTable {
                 : new TextTable("APPLICATION", " ENDPOINTS", " REQ/S", " ERR/S", " P50", " P99", " IN FLIGHT", "STATE");
         int room = Math.max(1, rows - lines.size() - 3);
         for (Row row : sorted.subList(0, Math.min(room, sorted.size()))) {
-            Figures figures = row.figures();
+            TrafficFigures figures = row.figures();
             table.row(
                     row.name(),
                     row.where(),
-                    FigureText.rate(figures.requests()),
-                    FigureText.rate(figures.errors()),
-                    FigureText.time(figures.median()),
-                    FigureText.time(figures.p99()),
+                    FigureText.rate(figures.requestsPerSecond()),
+                    FigureText.rate(figures.errorsPerSecond()),
+                    FigureText.time(figures.p50Seconds().orElse(Double.NaN)),
+                    FigureText.time(figures.p99Seconds().orElse(Double.NaN)),
                     String.valueOf(figures.inFlight()),
                     row.state());
         }
@@ -103,10 +102,10 @@ final class TopTable {
     private static String headline(StatusView fleet) {
         double requests = 0;
         double errors = 0;
-        int inFlight = 0;
-        for (App application : fleet.applications()) {
-            requests += application.figures().requests();
-            errors += application.figures().errors();
+        long inFlight = 0;
+        for (ApplicationEntry application : fleet.applications()) {
+            requests += application.figures().requestsPerSecond();
+            errors += application.figures().errorsPerSecond();
             inFlight += application.figures().inFlight();
         }
         String silent = fleet.unanswered().isEmpty()
@@ -130,11 +129,12 @@ final class TopTable {
 
     private static List<Row> applications(StatusView fleet) {
         List<Row> rows = new ArrayList<>();
-        for (App application : fleet.applications()) {
+        for (ApplicationEntry application : fleet.applications()) {
             rows.add(new Row(
                     application.name(),
-                    application.fit() + "/" + application.endpoints().size(),
-                    StatusSummary.state(application),
+                    application.servingEndpoints() + "/"
+                            + application.endpoints().size(),
+                    StatusSummary.state(fleet, application),
                     application.figures()));
         }
         return rows;
@@ -142,10 +142,12 @@ final class TopTable {
 
     private static List<Row> endpoints(StatusView fleet) {
         List<Row> rows = new ArrayList<>();
-        for (App application : fleet.applications()) {
+        for (ApplicationEntry application : fleet.applications()) {
             for (Endpoint endpoint : application.endpoints()) {
-                String state = endpoint.fit() && !endpoint.isHeld() ? "ok" : endpoint.text();
-                rows.add(new Row(application.name(), endpoint.address(), state, endpoint.figures()));
+                String state = endpoint.condition().isFit()
+                        ? "ok"
+                        : endpoint.condition().text();
+                rows.add(new Row(application.name(), endpoint.displayName(), state, endpoint.figures()));
             }
         }
         return rows;

@@ -4,6 +4,7 @@ import io.scrimplb.app.core.process.ConnectProbe;
 import io.scrimplb.app.core.process.ConnectProbe.Result;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
+import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
@@ -42,9 +43,8 @@ public final class BackendChecks {
 
     public static Doctor of(Supplier<Snapshot> snapshot, SeedCheck seeds) {
         return new Doctor(
-                () -> KnownProblems.of(snapshot.get().problems().stream()
-                        .map(KnownProblems::reported)
-                        .toList()),
+                () -> KnownProblems.of(
+                        snapshot.get().problems().stream().map(ProblemEntry::of).toList()),
                 () -> List.of(
                         new Check(KnownProblems.CLUSTER, () -> cluster(snapshot.get())),
                         new Check(SeedCheck.NAME, seeds::run),

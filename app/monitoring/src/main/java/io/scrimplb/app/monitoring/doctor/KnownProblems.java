@@ -2,7 +2,7 @@ package io.scrimplb.app.monitoring.doctor;
 
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
-import io.scrimplb.app.monitoring.report.StatusView.ReportedProblem;
+import io.scrimplb.app.routing.status.ProblemEntry;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -15,22 +15,13 @@ final class KnownProblems {
 
     private KnownProblems() {}
 
-    static List<Diagnosis> of(List<ReportedProblem> problems) {
+    static List<Diagnosis> of(List<ProblemEntry> problems) {
         return problems.stream()
                 .map(problem -> new Diagnosis(
                         check(problem),
-                        problem.error() ? Diagnosis.Level.FAULT : Diagnosis.Level.WARNING,
+                        problem.isError() ? Diagnosis.Level.FAULT : Diagnosis.Level.WARNING,
                         problem.sentence()))
                 .toList();
-    }
-
-    static ReportedProblem reported(Problem problem) {
-        return new ReportedProblem(
-                problem.object(),
-                problem.severity() == Problem.Severity.ERROR,
-                problem.summary(),
-                problem.message(),
-                problem.state());
     }
 
     /** The names of the applications that have a problem. */
@@ -42,7 +33,7 @@ final class KnownProblems {
                 .collect(Collectors.toSet());
     }
 
-    private static String check(ReportedProblem problem) {
+    private static String check(ProblemEntry problem) {
         return switch (problem.object().split(" ", 2)[0]) {
             case "listener", "standard", "http3" -> "ports";
             case Subject.APPLICATION -> problem.condition().equals(Problem.FAILING) ? REQUESTS : EndpointCheck.NAME;

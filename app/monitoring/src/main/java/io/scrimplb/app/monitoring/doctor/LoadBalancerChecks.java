@@ -5,9 +5,7 @@ import io.scrimplb.app.core.process.Version;
 import io.scrimplb.app.monitoring.config.AccessLogConfig;
 import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
-import io.scrimplb.app.monitoring.report.FleetPart;
 import io.scrimplb.app.monitoring.report.FleetView;
-import io.scrimplb.app.monitoring.report.StatusView;
 import io.scrimplb.app.monitoring.report.TrafficHistory;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.ClusterView;
@@ -44,8 +42,7 @@ public record LoadBalancerChecks(
 
     public Doctor doctor(PeerProbe others, SeedCheck seeds) {
         return new Doctor(
-                () -> KnownProblems.of(StatusView.read(false, fleet.read(FleetPart.PROBLEMS, ""))
-                        .problems()),
+                () -> KnownProblems.of(fleet.problems()),
                 () -> List.of(
                         new Check(KnownProblems.CLUSTER, this::cluster),
                         new Check("ports", () -> ports(new PortCheck(others, Version.current()))),

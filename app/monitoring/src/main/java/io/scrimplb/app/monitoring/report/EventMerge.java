@@ -3,7 +3,6 @@ package io.scrimplb.app.monitoring.report;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.routing.status.ProblemJson;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -47,10 +46,10 @@ final class EventMerge {
                     && !first.loadBalancer.equals(seen.loadBalancer)
                     && !names(first.event).contains(seen.loadBalancer)
                     && seen.time.isBefore(first.time.plus(SAME))) {
-                first.event.withArray(ProblemJson.SEEN_BY).add(seen.loadBalancer);
+                first.event.withArray(Entries.SEEN_BY).add(seen.loadBalancer);
             } else {
                 latest.put(text(seen.event), seen);
-                seen.event.putArray(ProblemJson.SEEN_BY).add(seen.loadBalancer);
+                seen.event.putArray(Entries.SEEN_BY).add(seen.loadBalancer);
                 merged.add(seen.event);
             }
         }
@@ -70,7 +69,7 @@ final class EventMerge {
 
     private static List<String> names(ObjectNode event) {
         List<String> names = new ArrayList<>();
-        event.path(ProblemJson.SEEN_BY).forEach(name -> names.add(name.asText()));
+        event.path(Entries.SEEN_BY).forEach(name -> names.add(name.asText()));
         return names;
     }
 

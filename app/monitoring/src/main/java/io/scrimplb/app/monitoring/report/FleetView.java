@@ -9,12 +9,14 @@ import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
+import io.scrimplb.app.monitoring.report.LocalReport.ProcessEntry;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
-import io.scrimplb.app.routing.status.ProblemJson;
+import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.traffic.TrafficStats;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
+import io.scrimplb.seed.io.JsonBinding;
 import java.lang.ref.WeakReference;
 import java.time.Clock;
 import java.time.Duration;
@@ -28,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * The state of the whole cluster, merged from the answers of all load balancers. An answer takes less than a second. It says who did not
@@ -69,14 +72,14 @@ public final class FleetView implements Feature {
         this.events = events;
         this.usage = new UsageReports(local, history, events);
         FleetExchange.Source source = (part, argument) -> switch (part) {
-            case APPLICATIONS -> local.applications(argument);
-            case LOAD_BALANCERS -> local.loadBalancer();
-            case MEMBERS -> local.members();
-            case ROUTES -> local.routes(argument);
-            case LISTENERS -> local.listeners();
-            case CERTIFICATES -> local.certificates();
-            case SEEDS -> local.seeds();
-            case PROBLEMS -> ProblemJson.write(local.recentStatus().problems());
+            case APPLICATIONS -> Entries.write(local.applications(argument));
+            case LOAD_BALANCERS -> Entries.write(Stream.of(local.loadBalancer()));
+            case MEMBERS -> Entries.write(local.members());
+            case ROUTES -> Entries.write(local.routes(argument));
+            case LISTENERS -> Entries.write(local.listeners());
+            case CERTIFICATES -> Entries.write(local.certificates());
+            case SEEDS -> Entries.write(local.seeds());
+            case PROBLEMS -> Entries.write(local.problems());
             case EVENTS -> events.since(argument);
             case REQUESTS -> local.requests(argument);
             case LOG -> local.log(LogQuery.parse(argument));
@@ -110,6 +113,11 @@ public final class FleetView implements Feature {
             }
             return answer;
         }
+    }
+
+    /** Returns the problems of all load balancers, errors first and then the oldest. */
+    public List<ProblemEntry> problems() {
+        return Entries.read(read(FleetPart.PROBLEMS, "").path(FleetPart.PROBLEMS.label()), ProblemEntry.class);
     }
 
     /** See {@link LocalReport#recentStatus}. */
@@ -162,11 +170,7 @@ public final class FleetView implements Feature {
                 .forEach(unanswered::add);
         ArrayNode list = merged.putArray(part.label());
         switch (part) {
-            case APPLICATIONS -> {
-                ApplicationMerge applications = new ApplicationMerge();
-                byName.forEach(applications::add);
-                applications.writeTo(list);
-            }
+            case APPLICATIONS -> list.addAll(Entries.write(ApplicationMerge.merge(byName)));
             case LOAD_BALANCERS -> loadBalancers(byName, list);
             case EVENTS -> EventMerge.merge(byName, argument).forEach(list::add);
             case REQUESTS -> requests(byName, LocalReport.MAX_REQUESTS, list);
@@ -174,14 +178,13 @@ public final class FleetView implements Feature {
             case HISTORY -> HistoryMerge.merge(HistoryQuery.parse(argument), byName, list.addObject());
             case OVERVIEW -> UsageReports.mergeOverview(OverviewQuery.parse(argument), byName, list);
             case USAGE -> usage.mergeDays(byName, list);
-            case PROBLEMS ->
-                ProblemJson.merge(
-                        byName,
-                        exchange.others().stream()
-                                .filter(other -> responses.unanswered().contains(other.id()))
-                                .map(Member::name)
-                                .toList(),
-                        list);
+            case PROBLEMS -> {
+                List<String> silent = exchange.others().stream()
+                        .filter(other -> responses.unanswered().contains(other.id()))
+                        .map(Member::name)
+                        .toList();
+                list.addAll(Entries.write(ProblemMerge.merge(byName, silent)));
+            }
             default -> union(byName, list);
         }
         return merged;
@@ -212,7 +215,7 @@ public final class FleetView implements Feature {
                     if (since.asText().compareTo(shown.path("since").asText()) < 0) {
                         shown.set("since", since);
                     }
-                    shown.withArray(ProblemJson.SEEN_BY).add(name);
+                    shown.withArray(Entries.SEEN_BY).add(name);
                 }
             }
         });
@@ -235,10 +238,11 @@ public final class FleetView implements Feature {
 
     /** One entry for each load balancer in the cluster, also for those that did not answer. */
     private void loadBalancers(Map<String, ArrayNode> byName, ArrayNode list) {
-        Map<String, TrafficStats> figures = new HashMap<>();
-        byName.forEach((name, entries) -> figures.put(name, TrafficStats.read(entries.path(0))));
-        double all = figures.values().stream()
-                .mapToDouble(TrafficStats::requestsPerSecond)
+        Map<String, ProcessEntry> processes = new HashMap<>();
+        byName.forEach((name, entries) ->
+                Entries.read(entries, ProcessEntry.class).forEach(process -> processes.put(name, process)));
+        double all = processes.values().stream()
+                .mapToDouble(process -> process.figures().requestsPerSecond())
                 .sum();
         List<MemberStatus> members = new ArrayList<>(local.status().members());
         members.removeIf(member -> member.role() != Role.LOAD_BALANCER);
@@ -249,13 +253,13 @@ public final class FleetView implements Feature {
             entry.put("address", member.address());
             entry.put("state", member.condition().label());
             entry.put("self", member.self());
-            ArrayNode reported = byName.get(member.handle());
-            entry.put("answered", reported != null);
-            if (reported != null && reported.path(0) instanceof ObjectNode own) {
-                entry.setAll(own);
-                TrafficStats traffic = figures.getOrDefault(member.handle(), new TrafficStats());
-                traffic.writeForClient(entry);
-                entry.put("share", all == 0 ? 0 : TrafficStats.rounded(traffic.requestsPerSecond() / all));
+            entry.put("answered", byName.containsKey(member.handle()));
+            ProcessEntry process = processes.get(member.handle());
+            if (process != null) {
+                entry.setAll(JsonBinding.STANDARD.toTree(process.forClient()));
+                entry.put(
+                        "share",
+                        all == 0 ? 0 : TrafficStats.rounded(process.figures().requestsPerSecond() / all));
             }
         }
     }

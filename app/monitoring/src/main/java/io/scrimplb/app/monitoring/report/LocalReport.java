@@ -1,33 +1,36 @@
 package io.scrimplb.app.monitoring.report;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.management.OperatingSystemMXBean;
-import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.metrics.ProcessMetrics;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.accesslog.RequestSampler;
 import io.scrimplb.app.monitoring.accesslog.SampledRequest;
+import io.scrimplb.app.monitoring.report.ApplicationEntry.Condition;
+import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
+import io.scrimplb.app.monitoring.report.ApplicationEntry.Version;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.ListenPort;
-import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.CertificateEntry;
+import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.app.routing.status.SeedStatus;
+import io.scrimplb.app.routing.traffic.TrafficFigures;
 import io.scrimplb.app.routing.traffic.TrafficSample;
 import io.scrimplb.app.routing.traffic.TrafficStats;
-import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
-import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.HashMap;
@@ -40,10 +43,11 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this load balancer knows, as lists of JSON objects that can be merged with those of others. Computed when somebody asks.
+ * What this load balancer knows, as entries that can be merged with those of other load balancers. They are computed on request.
  * Thread-safe.
  */
 public final class LocalReport {
@@ -65,6 +69,37 @@ public final class LocalReport {
     private static final int MANY_APPLICATIONS = 500;
 
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /**
+     * The process of a load balancer. A value that the platform does not provide is null.
+     *
+     * @param cpu its share of all processors since the previous report, from 0 to 1
+     */
+    record ProcessEntry(
+            String version,
+            double uptimeSeconds,
+            long revision,
+            @JsonUnwrapped TrafficFigures figures,
+            long connections,
+            @Nullable Double cpu,
+            @Nullable Long memoryBytes) {
+        ProcessEntry forClient() {
+            return new ProcessEntry(
+                    version,
+                    uptimeSeconds,
+                    revision,
+                    TrafficFigures.sum(List.of(figures)),
+                    connections,
+                    cpu,
+                    memoryBytes);
+        }
+    }
+
+    record RouteEntry(
+            String listener,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) String host,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) String path,
+            String application) {}
 
     private record Taken(AdminStatus status, long nanos) {}
 
@@ -108,13 +143,13 @@ public final class LocalReport {
     }
 
     /** @param only name of the only application to report; empty for all */
-    ArrayNode applications(String only) {
+    Stream<ApplicationEntry> applications(String only) {
         return only.isEmpty()
                 ? applications(status(), name -> true, MAX_DOMAINS)
                 : applications(status(), only::equals, Integer.MAX_VALUE);
     }
 
-    ArrayNode applications(AdminStatus of, Predicate<String> wanted, int maxDomains) {
+    Stream<ApplicationEntry> applications(AdminStatus of, Predicate<String> wanted, int maxDomains) {
         TrafficSample sample = new TrafficSample(traffic, System.nanoTime(), wanted);
         List<ApplicationStatus> shown = of.applications().stream()
                 .filter(application -> wanted.test(application.name()))
@@ -124,62 +159,47 @@ public final class LocalReport {
                 .flatMap(application -> application.endpoints().stream())
                 .allMatch(EndpointStatus::serves);
         Map<String, String> why = fit ? Map.of() : reasons.get();
-        ArrayNode entries = JSON.arrayNode();
-        shown.forEach(application -> entries.add(application(application, sample, why, maxDomains)));
-        return entries;
+        return shown.stream().map(application -> application(application, sample, why, maxDomains));
     }
 
-    private static ObjectNode application(
+    private static ApplicationEntry application(
             ApplicationStatus application, TrafficSample sample, Map<String, String> why, int maxDomains) {
-        ObjectNode entry = JSON.objectNode();
-        entry.put("name", application.name()).put("protocol", application.protocol());
-        ArrayNode domains = entry.putArray("domains");
-        domains(application, maxDomains).forEach(domains::add);
-        entry.put("waiting", application.waiting());
-        if (application.forgottenAt() != null) {
-            entry.put("forgotten-at", application.forgottenAt().toString());
-        }
-        sample.application(application.name(), application.waiting()).writeTo(entry);
-        ObjectNode errors = entry.putObject("errors");
+        Map<String, Double> errors = new HashMap<>();
         sample.errors(application.name())
                 .forEach((cause, rate) -> errors.put(cause.label(), TrafficStats.rounded(rate)));
-        ArrayNode endpoints = entry.putArray("endpoints");
-        for (EndpointStatus endpoint : application.endpoints()) {
-            ObjectNode one = endpoints.addObject();
-            one.put("address", endpoint.address()).put("member", endpoint.member());
-            one.put("label", endpoint.label());
-            if (!endpoint.machine().isEmpty()) {
-                one.put("machine", endpoint.machine());
-            }
-            if (!endpoint.name().isEmpty()) {
-                one.put("name", endpoint.name());
-            }
-            one.put("weight", endpoint.weight()).put("version", endpoint.version());
-            String reason = why.get(application.name() + ' ' + endpoint.address());
-            EndpointSummary.of(
-                            endpoint, reason != null && application.isUdp() ? EndpointProblems.ofUdp(reason) : reason)
-                    .writeTo(one);
-            sample.endpoint(application.name(), endpoint.address()).writeTo(one);
-        }
-        if (!application.rollout().plan().versions().isEmpty()) {
-            versions(application.rollout(), entry.putArray("versions"));
-        }
-        return entry;
+        RolloutStatus rollout = application.rollout();
+        return new ApplicationEntry(
+                application.name(),
+                application.protocol(),
+                List.copyOf(domains(application, maxDomains)),
+                application.waiting(),
+                application.forgottenAt(),
+                TrafficFigures.forMerging(sample.application(application.name(), application.waiting())),
+                errors,
+                application.endpoints().stream()
+                        .map(endpoint -> endpoint(application, endpoint, sample, why))
+                        .toList(),
+                rollout.plan().versions().stream()
+                        .map(version -> Version.of(version, rollout))
+                        .toList(),
+                Optional.empty(),
+                Map.of());
     }
 
-    private static void versions(RolloutStatus rollout, ArrayNode list) {
-        for (RolloutPlan.Entry version : rollout.plan().versions()) {
-            ObjectNode one = list.addObject().put("version", version.version().text());
-            one.put("endpoints", version.endpoints())
-                    .put("state", version.role().label())
-                    .put("why", version.why());
-            one.put("current", version.version().equals(rollout.plan().current()))
-                    .put("held", version.held());
-            if (version.role() == RolloutPlan.Role.CANARY) {
-                one.put("percent", version.percent());
-                rollout.progress().ifPresent(progress -> one.put("progress", progress));
-            }
-        }
+    private static Endpoint endpoint(
+            ApplicationStatus application, EndpointStatus endpoint, TrafficSample sample, Map<String, String> why) {
+        String reason = why.get(application.name() + ' ' + endpoint.address());
+        return new Endpoint(
+                endpoint.address(),
+                endpoint.member(),
+                endpoint.label(),
+                endpoint.machine(),
+                endpoint.name(),
+                endpoint.weight(),
+                endpoint.version(),
+                Condition.of(endpoint, reason != null && application.isUdp() ? EndpointProblems.ofUdp(reason) : reason),
+                TrafficFigures.forMerging(sample.endpoint(application.name(), endpoint.address())),
+                List.of());
     }
 
     /** The hosts in its routes. */
@@ -196,107 +216,49 @@ public final class LocalReport {
         return domains;
     }
 
-    ArrayNode loadBalancer() {
+    ProcessEntry loadBalancer() {
         AdminStatus now = status.get();
         TrafficSample sample = new TrafficSample(traffic, System.nanoTime());
-        ArrayNode entries = JSON.arrayNode();
-        ObjectNode entry = entries.addObject();
-        entry.put("version", now.version());
-        entry.put("uptime-seconds", now.uptime().toMillis() / MILLIS_PER_SECOND);
-        entry.put("revision", now.revision());
-        sample.total().writeTo(entry);
-        entry.put("connections", sample.connections());
-        // Since the last call. Values that the platform does not provide are left out.
         double cpu = ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuLoad();
-        if (cpu >= 0) {
-            entry.put("cpu", TrafficStats.rounded(cpu));
-        }
         long memory = ProcessMetrics.residentBytes();
-        if (memory > 0) {
-            entry.put("memory-bytes", memory);
-        }
-        return entries;
+        return new ProcessEntry(
+                now.version(),
+                now.uptime().toMillis() / MILLIS_PER_SECOND,
+                now.revision(),
+                TrafficFigures.forMerging(sample.total()),
+                sample.connections(),
+                cpu >= 0 ? TrafficStats.rounded(cpu) : null,
+                memory > 0 ? memory : null);
     }
 
-    ArrayNode members() {
-        ArrayNode entries = JSON.arrayNode();
-        for (MemberStatus member : status.get().members()) {
-            entries.addObject()
-                    .put("id", member.id())
-                    .put("name", member.handle())
-                    .put("host", member.host())
-                    .put("role", member.role() == Role.LOAD_BALANCER ? "load-balancer" : "backend")
-                    .put("address", member.address())
-                    .put("state", member.condition().label());
-        }
-        return entries;
+    Stream<MemberEntry> members() {
+        return status.get().members().stream().map(MemberEntry::of);
     }
 
-    ArrayNode routes(String only) {
-        ArrayNode entries = JSON.arrayNode();
-        for (ApplicationStatus application : status.get().applications()) {
-            if (only.isEmpty() || application.name().equals(only)) {
-                for (Route route : application.routes()) {
-                    write(route, entries.addObject()).put("application", application.name());
-                }
-            }
-        }
-        return entries;
+    /** @param only name of an application; empty for all */
+    Stream<RouteEntry> routes(String only) {
+        return status.get().applications().stream()
+                .filter(application -> only.isEmpty() || application.name().equals(only))
+                .flatMap(application -> application.routes().stream()
+                        .map(route -> new RouteEntry(
+                                ListenPort.of(route).toString(), route.host(), route.path(), application.name())));
     }
 
-    private static ObjectNode write(Route route, ObjectNode entry) {
-        entry.put("listener", ListenPort.of(route).toString());
-        if (!route.host().isEmpty()) {
-            entry.put("host", route.host());
-        }
-        if (!route.path().isEmpty()) {
-            entry.put("path", route.path());
-        }
-        return entry;
+    Stream<ListenerStatus> listeners() {
+        return status.get().listeners().stream();
     }
 
-    ArrayNode listeners() {
-        ArrayNode entries = JSON.arrayNode();
-        for (ListenerStatus listener : status.get().listeners()) {
-            entries.addObject()
-                    .put("name", listener.name())
-                    .put("address", listener.address())
-                    .put("protocol", listener.protocol())
-                    .put("bound", listener.bound());
-        }
-        return entries;
+    Stream<CertificateEntry> certificates() {
+        return recentStatus().certificates().stream()
+                .map(certificate -> CertificateEntry.of(certificate, certificate.fault()));
     }
 
-    ArrayNode certificates() {
-        ArrayNode entries = JSON.arrayNode();
-        for (CertificateStatus certificate : recentStatus().certificates()) {
-            ObjectNode entry = entries.addObject();
-            entry.put("name", certificate.name())
-                    .put("source", certificate.origin().label());
-            ArrayNode hosts = entry.putArray("hosts");
-            certificate.hosts().forEach(hosts::add);
-            put(entry, "not-before", certificate.notBefore());
-            put(entry, "not-after", certificate.notAfter());
-            certificate.fault().ifPresent(problem -> entry.put("problem", problem));
-        }
-        return entries;
+    Stream<SeedStatus> seeds() {
+        return seeds.get().stream();
     }
 
-    private static void put(ObjectNode entry, String field, @Nullable Instant time) {
-        if (time != null) {
-            entry.put(field, time.toString());
-        }
-    }
-
-    ArrayNode seeds() {
-        ArrayNode entries = JSON.arrayNode();
-        seeds.get().ifPresent(source -> {
-            ObjectNode entry = entries.addObject();
-            entry.put("provider", source.provider()).put("location", source.location());
-            put(entry, "published", source.published().orElse(null));
-            source.problem().ifPresent(problem -> entry.put("problem", problem));
-        });
-        return entries;
+    Stream<ProblemMerge.Identified> problems() {
+        return recentStatus().problems().stream().map(ProblemMerge.Identified::of);
     }
 
     /** @param only name of an application; empty for all */

@@ -4,7 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.routing.traffic.TrafficStats;
+import io.scrimplb.app.routing.traffic.TrafficFigures;
+import io.scrimplb.seed.io.JsonBinding;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.temporal.ChronoUnit;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,8 +32,6 @@ final class UsageReports {
     /** Only between load balancers: for each step the numbers of its {@link Usage}, or null. */
     private static final String STEPS = "steps";
 
-    private static final String ENDPOINTS = "endpoints";
-    private static final String ENDPOINT_COUNT = "endpoint-count";
     private static final String LAST_REQUEST = "last-request";
     private static final String CHANGED = "changed";
 
@@ -48,9 +48,10 @@ final class UsageReports {
     /** One entry for all traffic, and then one for each application. */
     ArrayNode overview(OverviewQuery query) {
         Set<String> names = Set.copyOf(query.names());
-        ArrayNode entries = query.whole()
+        Stream<ApplicationEntry> applications = query.whole()
                 ? local.applications(local.status(), names::contains, Integer.MAX_VALUE)
                 : local.applications(local.recentStatus(), names::contains, LocalReport.MAX_DOMAINS);
+        ArrayNode entries = writeRows(applications, query);
         for (JsonNode node : entries) {
             ObjectNode entry = (ObjectNode) node;
             String name = entry.path("name").asText();
@@ -63,25 +64,17 @@ final class UsageReports {
                                 .truncatedTo(ChronoUnit.SECONDS)
                                 .toString());
             }
-            limitEndpoints(entry, entry.path(ENDPOINTS).size(), query);
         }
         ObjectNode all = entries.insertObject(0);
         writeSteps(UsageLedger.TOTAL, query.span(), all);
-        history.recent().writeTo(all);
+        all.setAll(JsonBinding.STANDARD.toTree(TrafficFigures.forMerging(history.recent())));
         events.changed().ifPresent(time -> all.put(CHANGED, time.toString()));
         return entries;
     }
 
-    /** Keeps those that are not fit before the others. */
-    private static void limitEndpoints(ObjectNode entry, int count, OverviewQuery query) {
-        List<JsonNode> endpoints = new ArrayList<>();
-        entry.path(ENDPOINTS).forEach(endpoints::add);
-        entry.put(ENDPOINT_COUNT, Math.max(count, endpoints.size()));
-        if (!query.whole() && endpoints.size() > MAX_ENDPOINTS) {
-            endpoints.sort(Comparator.comparing(
-                    endpoint -> endpoint.path("state").asText().equals(EndpointSummary.FIT)));
-            entry.putArray(ENDPOINTS).addAll(endpoints.subList(0, MAX_ENDPOINTS));
-        }
+    private static ArrayNode writeRows(Stream<ApplicationEntry> applications, OverviewQuery query) {
+        int limit = query.whole() ? Integer.MAX_VALUE : MAX_ENDPOINTS;
+        return Entries.write(applications.map(application -> application.withEndpointLimit(limit)));
     }
 
     /** @param application empty for all traffic */
@@ -138,19 +131,16 @@ final class UsageReports {
     static void mergeOverview(OverviewQuery query, Map<String, ArrayNode> byName, ArrayNode list) {
         List<JsonNode> summaries = new ArrayList<>();
         Map<String, List<JsonNode>> reports = new HashMap<>();
-        ApplicationMerge applications = new ApplicationMerge();
-        byName.forEach((loadBalancer, entries) -> {
+        byName.values().forEach(entries -> {
             summaries.add(entries.remove(0));
             entries.forEach(entry -> reports.computeIfAbsent(entry.path("name").asText(), first -> new ArrayList<>())
                     .add(entry));
-            applications.add(loadBalancer, entries);
         });
-        applications.writeTo(list);
+        list.addAll(writeRows(ApplicationMerge.merge(byName), query));
         for (JsonNode node : list) {
             ObjectNode row = (ObjectNode) node;
             List<JsonNode> reported = reports.getOrDefault(row.path("name").asText(), List.of());
             @Nullable Usage[] steps = mergeSteps(reported, query.span());
-            row.remove(STEPS);
             sum(steps).writeTo(row.putObject("total"));
             ArrayNode trend = row.putArray("trend");
             for (Usage step : steps) {
@@ -161,13 +151,10 @@ final class UsageReports {
                 }
             }
             latest(reported, LAST_REQUEST).ifPresent(time -> row.put(LAST_REQUEST, time));
-            limitEndpoints(row, row.path(ENDPOINT_COUNT).asInt(), query);
         }
         ObjectNode all = list.insertObject(0);
-        summaries.stream()
-                .map(TrafficStats::read)
-                .reduce(new TrafficStats(), TrafficStats::add)
-                .writeForClient(sum(mergeSteps(summaries, query.span())).writeTo(all.putObject("totals")));
+        ObjectNode totals = sum(mergeSteps(summaries, query.span())).writeTo(all.putObject("totals"));
+        totals.setAll(JsonBinding.STANDARD.toTree(TrafficFigures.sum(Entries.read(summaries, TrafficFigures.class))));
         latest(summaries, CHANGED).ifPresent(time -> all.put(CHANGED, time));
     }
 

@@ -2,29 +2,29 @@ package io.scrimplb.app.monitoring.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import io.scrimplb.app.monitoring.report.StatusView;
-import io.scrimplb.app.monitoring.report.StatusView.App;
-import io.scrimplb.app.monitoring.report.StatusView.Endpoint;
-import io.scrimplb.app.monitoring.report.StatusView.Figures;
-import io.scrimplb.app.monitoring.report.StatusView.Member;
-import io.scrimplb.app.monitoring.report.StatusView.ReportedProblem;
-import java.io.IOException;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.monitoring.report.ApplicationEntry;
+import io.scrimplb.app.monitoring.report.ApplicationEntry.Condition;
+import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
+import io.scrimplb.app.routing.status.MemberEntry;
+import io.scrimplb.app.routing.status.ProblemEntry;
+import io.scrimplb.app.routing.traffic.TrafficFigures;
+import io.scrimplb.membership.Role;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** The sentence of {@code scrimp status}, and the table of {@code scrimp top}. */
 class StatusSummaryTest {
-    private static final ReportedProblem REFUSED = new ReportedProblem(
-            "application shop", true, "shop is down", "web1:8082 accepts no connections: start it", "down");
+    private static final ProblemEntry REFUSED = problem("shop", "web1:8082 accepts no connections: start it", "down");
 
     @Test
     void theSentenceHasTheFirstProblemWithItsOwnCause() {
-        ReportedProblem other =
-                new ReportedProblem("application blog", true, "blog is down", "its machine is away", "down");
+        ProblemEntry other = problem("blog", "its machine is away", "down");
 
         assertThat(StatusSummary.sentence(fleet(List.of(app("shop", 5, "ejected")), REFUSED, other)))
                 .isEqualTo("shop is down: " + REFUSED.message() + " (and 1 more problem)");
@@ -32,25 +32,25 @@ class StatusSummaryTest {
     }
 
     @Test
-    void theStateOfAnApplicationFollowsFromItsProblems() throws IOException {
-        StatusView fleet = StatusView.read(false, new ObjectMapper().readTree("""
-        { "applications": [
-            { "name": "blog", "endpoints": [{}, { "state": "waiting" }] },
-            { "name": "half", "endpoints": [{}, { "state": "draining" }] },
-            { "name": "site", "endpoints": [{}] },
-            { "name": "wiki", "endpoints": [{ "state": "ejected" }] } ],
-          "problems": [ { "object": "application site" }, { "object": "application wiki", "condition": "down" } ] }
-        """));
+    void theStateOfAnApplicationFollowsFromItsProblems() {
+        StatusView fleet = fleet(
+                List.of(
+                        app("blog", 0, "", "waiting"),
+                        app("half", 0, "", "draining"),
+                        app("site", 0, ""),
+                        app("wiki", 0, "ejected")),
+                problem("site", "has a note", ""),
+                problem("wiki", "has no endpoint", "down"));
 
-        assertThat(fleet.applications().stream().sorted(StatusSummary.BY_TROUBLE))
-                .map(application -> application.name() + " " + StatusSummary.state(application))
+        assertThat(fleet.applications().stream().sorted(StatusSummary.byTrouble(fleet)))
+                .map(application -> application.name() + " " + StatusSummary.state(fleet, application))
                 .containsExactly("wiki down: ejected", "site needs attention", "blog ok", "half ok: draining");
     }
 
     @Test
     void theSentenceDoesNotClaimMoreThanIsKnown() {
-        App blog = app("blog", 100, "");
-        Member alone = new Member("vps", "load-balancer", "10.0.0.1:9999", "present");
+        ApplicationEntry blog = app("blog", 100, "");
+        MemberEntry alone = new MemberEntry("vps", "vps", "vps", Role.LOAD_BALANCER, "10.0.0.1:9999", "present");
 
         assertThat(StatusSummary.sentence(fleet(List.of(blog))))
                 .isEqualTo("No known problem: 1 application on 1 backend, served by 2 load balancers");
@@ -62,9 +62,9 @@ class StatusSummaryTest {
 
     @Test
     void aMaintenanceIsNamedAndIsNoFailure() {
-        App shop = shop(10, Map.of("maintenance", 10.0), endpoint("a:80", "fit", 0, 0));
+        ApplicationEntry shop = app("shop", figures(10, 10), Map.of("maintenance", 10.0), "");
 
-        assertThat(StatusSummary.state(shop)).isEqualTo("maintenance");
+        assertThat(StatusSummary.state(fleet(List.of(shop)), shop)).isEqualTo("maintenance");
         assertThat(StatusSummary.sentence(fleet(List.of(shop)))).isEqualTo("shop is closed for maintenance");
     }
 
@@ -99,7 +99,7 @@ class StatusSummaryTest {
         }
     }
 
-    private static List<String> names(TopTable top, App... applications) {
+    private static List<String> names(TopTable top, ApplicationEntry... applications) {
         return top.lines(fleet(List.of(applications)), "", 24, 80).stream()
                 .skip(3)
                 .limit(applications.length)
@@ -107,37 +107,57 @@ class StatusSummaryTest {
                 .toList();
     }
 
-    private static StatusView fleet(List<App> applications, ReportedProblem... problems) {
+    private static StatusView fleet(List<ApplicationEntry> applications, ProblemEntry... problems) {
         return new StatusView(
                 false,
                 applications,
                 List.of(
-                        new Member("lb-a", "load-balancer", "10.0.0.1:9999", "present"),
-                        new Member("lb-b", "load-balancer", "10.0.0.2:9999", "present"),
-                        new Member("host", "backend", "10.0.0.7:10000", "confirmed")),
+                        new MemberEntry("lb-a", "lb-a", "lb-a", Role.LOAD_BALANCER, "10.0.0.1:9999", "present"),
+                        new MemberEntry("lb-b", "lb-b", "lb-b", Role.LOAD_BALANCER, "10.0.0.2:9999", "present"),
+                        new MemberEntry("host", "host", "host", Role.BACKEND, "10.0.0.7:10000", "confirmed")),
                 List.of(problems),
                 List.of());
     }
 
     /** @param endpoints what speaks against each; empty for nothing */
-    private static App app(String name, double requests, String... endpoints) {
-        Figures figures = new Figures(requests, 0, 0.004, 0.02, 3);
-        return new App(
+    private static ApplicationEntry app(String name, double requests, String... endpoints) {
+        return app(name, figures(requests, 0), Map.of(), endpoints);
+    }
+
+    private static ApplicationEntry app(
+            String name, TrafficFigures figures, Map<String, Double> errors, String... states) {
+        List<Endpoint> endpoints = Arrays.stream(states)
+                .map(state -> state.isEmpty() ? Condition.FIT : new Condition(state, Instant.EPOCH, null))
+                .map(condition -> new Endpoint(
+                        "10.0.0.7:80", "host", "host:80", "host", "", 100, null, condition, figures, List.of()))
+                .toList();
+        return new ApplicationEntry(
                 name,
+                "http",
                 List.of(name + ".test"),
-                Arrays.stream(endpoints)
-                        .map(reason ->
-                                new Endpoint("host", "10.0.0.7:80", reason.isEmpty() ? "fit" : reason, "", figures))
-                        .toList(),
+                0,
+                null,
                 figures,
+                errors,
+                endpoints,
+                List.of(),
+                Optional.empty(),
                 Map.of());
     }
 
-    private static Endpoint endpoint(String address, String state, double requests, double errors) {
-        return new Endpoint("web-" + address, address, state, "", new Figures(requests, errors, 0.004, 0.02, 0));
+    private static TrafficFigures figures(double requests, double errors) {
+        return new TrafficFigures(requests, errors, 3, 0, "", Optional.of(0.004), Optional.of(0.01), Optional.of(0.02));
     }
 
-    private static App shop(double errors, Map<String, Double> causes, Endpoint... endpoints) {
-        return new App("shop", List.of(), List.of(endpoints), new Figures(10, errors, 0.004, 0.02, 0), causes);
+    private static ProblemEntry problem(String application, String message, String condition) {
+        return new ProblemEntry(
+                "application " + application,
+                Problem.Severity.ERROR,
+                application + " is down",
+                message,
+                Instant.EPOCH,
+                condition,
+                "",
+                List.of());
     }
 }

@@ -64,7 +64,10 @@ public record ExplainReport(boolean served, List<Request> requests, List<String>
 
     /** @param status the HTTP status with which the load balancer responds, or 0 */
     public record Result(
-            Fate.Kind kind, @JsonInclude(Include.NON_DEFAULT) int status, String message, Optional<String> location) {}
+            Fate.Kind kind,
+            @JsonInclude(Include.NON_DEFAULT) int status,
+            String message,
+            Optional<String> location) {}
 
     public record Certificate(String name, List<String> hosts, Instant notAfter, boolean valid) {
         static Certificate of(CertificateStep step) {

@@ -1,32 +1,69 @@
 package io.scrimplb.app.routing.api;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.scrimplb.app.core.admin.AdminSources;
-import io.scrimplb.app.core.certificates.CertificateStatus;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.Route;
-import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
-import io.scrimplb.app.routing.status.ProblemJson;
+import io.scrimplb.app.routing.status.CertificateEntry;
+import io.scrimplb.app.routing.status.MemberEntry;
+import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
-import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;
+import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the status as JSON. Names are in kebab case, as in the configuration, and times in RFC 3339. Stateless. */
 public final class StatusJson {
     private static final double MILLIS_PER_SECOND = 1e3;
+
+    /**
+     * @param trust how the member authenticated: {@code none}, {@code secret} or {@code token}; null if that is not known
+     * @param claims the limits of its token
+     */
+    private record Member(
+            @JsonUnwrapped MemberEntry entry,
+            boolean self,
+            @Nullable String trust,
+            @Nullable Limits claims) {
+        static Member of(MemberStatus member, boolean secured) {
+            MemberEntry entry = MemberEntry.of(member);
+            Claims claims = member.claims();
+            if (!secured || claims == null) {
+                return new Member(entry, member.self(), secured ? null : "none", null);
+            }
+            return claims.unlimited()
+                    ? new Member(entry, member.self(), "secret", null)
+                    : new Member(entry, member.self(), "token", Limits.of(claims));
+        }
+    }
+
+    private record Limits(
+            List<String> domains,
+            List<String> ports,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<String> addresses) {
+        static Limits of(Claims claims) {
+            return new Limits(
+                    List.copyOf(claims.domains()),
+                    claims.ports().stream().map(PortRange::toString).toList(),
+                    claims.addresses().stream().map(AddressRange::toString).toList());
+        }
+    }
 
     private final JsonFactory json = new JsonFactory();
 
@@ -47,108 +84,34 @@ public final class StatusJson {
             out.writeNumberField("uptime-seconds", status.uptime().toMillis() / MILLIS_PER_SECOND);
             out.writeNumberField("revision", status.revision());
             out.writeBooleanField("secured", status.secured());
-            out.writeArrayFieldStart("members");
-            for (MemberStatus member : status.members()) {
-                member(out, member, status.secured());
-            }
-            out.writeEndArray();
+            writeList(out, "members", status.members(), member -> Member.of(member, status.secured()));
             out.writeArrayFieldStart("applications");
             for (ApplicationStatus application : status.applications()) {
-                application(out, application);
+                writeApplication(out, application);
             }
             out.writeEndArray();
-            out.writeArrayFieldStart("listeners");
-            for (ListenerStatus listener : status.listeners()) {
-                out.writeStartObject();
-                out.writeStringField("name", listener.name());
-                out.writeStringField("address", listener.address());
-                out.writeStringField("protocol", listener.protocol());
-                out.writeBooleanField("bound", listener.bound());
-                out.writeEndObject();
-            }
-            out.writeEndArray();
-            out.writeArrayFieldStart("certificates");
-            for (CertificateStatus certificate : status.certificates()) {
-                certificate(out, certificate);
-            }
-            out.writeEndArray();
-            out.writeArrayFieldStart("problems");
-            for (Problem problem : status.problems()) {
-                out.writeStartObject();
-                for (Map.Entry<String, String> field :
-                        ProblemJson.fields(problem).entrySet()) {
-                    out.writeStringField(field.getKey(), field.getValue());
-                }
-                out.writeEndObject();
-            }
-            out.writeEndArray();
+            writeList(out, "listeners", status.listeners(), listener -> listener);
+            writeList(
+                    out,
+                    "certificates",
+                    status.certificates(),
+                    certificate -> CertificateEntry.of(certificate, certificate.problem()));
+            writeList(out, "problems", status.problems(), ProblemEntry::of);
             out.writeEndObject();
         }
     }
 
-    private static void member(JsonGenerator out, MemberStatus member, boolean secured) throws IOException {
-        out.writeStartObject();
-        out.writeStringField("id", member.id());
-        out.writeStringField("name", member.handle());
-        out.writeStringField("host", member.host());
-        out.writeStringField("role", member.role() == Role.LOAD_BALANCER ? "load-balancer" : "backend");
-        out.writeStringField("address", member.address());
-        out.writeStringField("state", member.condition().label());
-        out.writeBooleanField("self", member.self());
-        trust(out, member.claims(), secured);
-        out.writeEndObject();
-    }
-
-    /** How a member authenticated, and the limits of its token. Left out if not known. */
-    private static void trust(JsonGenerator out, @Nullable Claims claims, boolean secured) throws IOException {
-        if (!secured) {
-            out.writeStringField("trust", "none");
-        } else if (claims != null) {
-            out.writeStringField("trust", claims.unlimited() ? "secret" : "token");
-            if (!claims.unlimited()) {
-                out.writeObjectFieldStart("claims");
-                out.writeArrayFieldStart("domains");
-                for (String domain : claims.domains()) {
-                    out.writeString(domain);
-                }
-                out.writeEndArray();
-                out.writeArrayFieldStart("ports");
-                for (PortRange range : claims.ports()) {
-                    out.writeString(range.toString());
-                }
-                out.writeEndArray();
-                if (!claims.addresses().isEmpty()) {
-                    out.writeArrayFieldStart("addresses");
-                    for (AddressRange range : claims.addresses()) {
-                        out.writeString(range.toString());
-                    }
-                    out.writeEndArray();
-                }
-                out.writeEndObject();
-            }
-        }
-    }
-
-    private static void certificate(JsonGenerator out, CertificateStatus certificate) throws IOException {
-        out.writeStartObject();
-        out.writeStringField("name", certificate.name());
-        out.writeStringField("source", certificate.origin().label());
-        out.writeArrayFieldStart("hosts");
-        for (String host : certificate.hosts()) {
-            out.writeString(host);
+    private static <T> void writeList(JsonGenerator out, String field, List<T> elements, Function<T, Record> entry)
+            throws IOException {
+        out.writeArrayFieldStart(field);
+        for (T element : elements) {
+            JsonTrees.write(JsonBinding.STANDARD.toTree(entry.apply(element)), out);
         }
         out.writeEndArray();
-        if (certificate.notBefore() != null && certificate.notAfter() != null) {
-            out.writeStringField("not-before", certificate.notBefore().toString());
-            out.writeStringField("not-after", certificate.notAfter().toString());
-        }
-        if (certificate.problem().isPresent()) {
-            out.writeStringField("problem", certificate.problem().get());
-        }
-        out.writeEndObject();
     }
 
-    private static void application(JsonGenerator out, ApplicationStatus application) throws IOException {
+    /** Writes directly to the stream, because there may be tens of thousands of applications. */
+    private static void writeApplication(JsonGenerator out, ApplicationStatus application) throws IOException {
         out.writeStartObject();
         out.writeStringField("name", application.name());
         out.writeStringField("protocol", application.protocol());

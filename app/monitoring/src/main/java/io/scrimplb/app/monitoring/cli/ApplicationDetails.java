@@ -10,14 +10,17 @@ import io.scrimplb.app.core.cli.FigureText;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.TextTable;
 import io.scrimplb.app.core.process.Subject;
-import io.scrimplb.app.monitoring.report.StatusView;
+import io.scrimplb.app.monitoring.report.ApplicationEntry;
+import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
+import io.scrimplb.app.routing.status.ProblemEntry;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
 
 /** What {@code scrimp status APP} shows. */
-final class ApplicationReport {
+final class ApplicationDetails {
     private static final int MAX_FAILURES = 5;
 
     /** With the lists {@code applications}, {@code problems}, {@code routes} and {@code requests}, all only about this application. */
@@ -26,7 +29,7 @@ final class ApplicationReport {
     private final StatusView view;
 
     /** @throws CommandFailure if there is no such application */
-    ApplicationReport(ProcessApi process, StatusReader reader, String name) {
+    ApplicationDetails(ProcessApi process, StatusReader reader, String name) {
         ObjectNode fleet = reader.read();
         this.all = JsonNodeFactory.instance.objectNode();
         copy(fleet, "applications", one -> one.path("name").asText().equals(name));
@@ -67,15 +70,16 @@ final class ApplicationReport {
     }
 
     private String sentence() {
-        StatusView.App application = view.applications().get(0);
+        ApplicationEntry application = view.applications().get(0);
         return view.backend()
-                ? "This backend offers " + application.nameAtBackend()
+                ? "This backend offers " + StatusSummary.nameAtBackend(application)
                         + ". A load balancer knows its traffic and its other endpoints."
-                : StatusSummary.trouble(view).orElse(application.name() + ": " + StatusSummary.state(application));
+                : StatusSummary.trouble(view)
+                        .orElse(application.name() + ": " + StatusSummary.state(view, application));
     }
 
     void print(PrintWriter out) {
-        StatusView.App application = view.applications().get(0);
+        ApplicationEntry application = view.applications().get(0);
         out.println(sentence());
         List<String> routes = new ArrayList<>(view.backend() ? application.domains() : List.of());
         all.path("routes")
@@ -88,13 +92,11 @@ final class ApplicationReport {
             out.println();
             endpoints().forEach(out::println);
         }
-        section(out, "VERSIONS", application.versions());
+        section(out, "VERSIONS", StatusSummary.versions(application));
         section(
                 out,
                 "PROBLEMS",
-                view.problems().stream()
-                        .map(StatusView.ReportedProblem::sentence)
-                        .toList());
+                view.problems().stream().map(ProblemEntry::sentence).toList());
         List<String> failures = new ArrayList<>();
         all.path("requests").forEach(request -> failures.add(LogsCommand.line(request)));
         section(out, "LAST FAILURES", failures.stream().limit(MAX_FAILURES).toList());
@@ -104,19 +106,17 @@ final class ApplicationReport {
     private List<String> endpoints() {
         TextTable table =
                 new TextTable("ENDPOINT", "MEMBER", "VERSION", " REQ/S", " ERRORS/S", " P50", " IN FLIGHT", "STATE");
-        int index = 0;
-        for (StatusView.Endpoint endpoint : view.applications().get(0).endpoints()) {
-            String version =
-                    all.at("/applications/0/endpoints/" + index++ + "/version").asText("");
+        for (Endpoint endpoint : view.applications().get(0).endpoints()) {
+            String version = Objects.requireNonNullElse(endpoint.version(), "");
             table.row(
-                    endpoint.address(),
+                    endpoint.displayName(),
                     endpoint.member(),
                     version.isEmpty() ? "-" : version,
-                    FigureText.rate(endpoint.figures().requests()),
-                    FigureText.rate(endpoint.figures().errors()),
-                    FigureText.time(endpoint.figures().median()),
-                    Integer.toString(endpoint.figures().inFlight()),
-                    endpoint.fit() ? "ok" : endpoint.text());
+                    FigureText.rate(endpoint.figures().requestsPerSecond()),
+                    FigureText.rate(endpoint.figures().errorsPerSecond()),
+                    FigureText.time(endpoint.figures().p50Seconds().orElse(Double.NaN)),
+                    Long.toString(endpoint.figures().inFlight()),
+                    endpoint.condition().serves() ? "ok" : endpoint.condition().text());
         }
         return table.lines(Integer.MAX_VALUE);
     }

@@ -1,0 +1,181 @@
+package io.scrimplb.app.monitoring.report;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.rollout.RolloutPlan;
+import io.scrimplb.app.routing.rollout.RolloutStatus;
+import io.scrimplb.app.routing.traffic.TrafficFigures;
+import io.scrimplb.proxy.telemetry.EndpointFact;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An application as {@code /api/v1/applications} lists it. Each load balancer creates one entry, {@link ApplicationMerge} combines the entries
+ * of all load balancers, and commands read the result.
+ *
+ * @param protocol null if nothing usable was announced
+ * @param waiting the number of requests that wait for an endpoint
+ * @param forgottenAt when an application without endpoints loses its routes
+ * @param errors the errors per second with which load balancers responded themselves, by cause, such as {@code connect-failed}
+ * @param endpointCount the number of all endpoints; present only in responses that may leave some out
+ * @param requestsByLoadBalancer requests per second; empty before the entries are merged
+ */
+public record ApplicationEntry(
+        String name,
+        @JsonInclude(Include.ALWAYS) @Nullable String protocol,
+        List<String> domains,
+        int waiting,
+        @Nullable Instant forgottenAt,
+        @JsonUnwrapped TrafficFigures figures,
+        Map<String, Double> errors,
+        List<Endpoint> endpoints,
+        @JsonInclude(Include.NON_DEFAULT) List<Version> versions,
+        Optional<Integer> endpointCount,
+        Map<String, Double> requestsByLoadBalancer) {
+
+    /**
+     * An endpoint. {@link EndpointStatus} describes the fields up to {@code version}.
+     *
+     * @param loadBalancers the load balancers that see this condition; empty if all of them do
+     */
+    public record Endpoint(
+            String address,
+            String member,
+            String label,
+            @JsonInclude(Include.NON_DEFAULT) String machine,
+            @JsonInclude(Include.NON_DEFAULT) String name,
+            int weight,
+            @JsonInclude(Include.ALWAYS) @Nullable String version,
+            @JsonUnwrapped Condition condition,
+            @JsonUnwrapped TrafficFigures figures,
+            @JsonInclude(Include.NON_DEFAULT) List<String> loadBalancers) {
+        public String displayName() {
+            return name.isEmpty() ? label : name;
+        }
+    }
+
+    /**
+     * Whether an endpoint is fit for requests. If several facts speak against it, this is the fact that a person should know first.
+     *
+     * @param state {@code fit} or the label of an {@link EndpointFact}
+     * @param since null if the endpoint is fit
+     * @param why a few words; null if the state needs no explanation
+     */
+    public record Condition(
+            String state, @Nullable Instant since, @Nullable String why) {
+        public static final Condition FIT = new Condition("fit", null, null);
+
+        /** What a person did comes first, because it explains the rest. */
+        private static final List<String> STATES = List.of(
+                "disabled",
+                "draining",
+                "leaving",
+                "unhealthy",
+                "ejected",
+                "suspected",
+                "unchecked",
+                "waiting",
+                "held",
+                "sleeping",
+                FIT.state);
+
+        /** States that this version does not know come first, so that they are not hidden. */
+        static final Comparator<Condition> WORST_FIRST =
+                Comparator.comparingInt(condition -> STATES.indexOf(condition.state));
+
+        /** @param reason why the endpoint is ejected or unhealthy, if that is known */
+        static Condition of(EndpointStatus endpoint, @Nullable String reason) {
+            return endpoint.facts().entrySet().stream()
+                    .map(fact -> {
+                        boolean failing =
+                                fact.getKey() == EndpointFact.EJECTED || fact.getKey() == EndpointFact.UNHEALTHY;
+                        return new Condition(fact.getKey().label(), fact.getValue(), failing ? reason : null);
+                    })
+                    .min(WORST_FIRST)
+                    .orElse(FIT);
+        }
+
+        public boolean isFit() {
+            return state.equals(FIT.state);
+        }
+
+        /** Whether the endpoint sleeps, or restarts during a deploy. */
+        public boolean isHeld() {
+            return state.equals(EndpointFact.HELD.label()) || state.equals(EndpointFact.SLEEPING.label());
+        }
+
+        /** Whether clients get responses from the endpoint, at once or after a wait. */
+        public boolean serves() {
+            return isFit() || isHeld();
+        }
+
+        /** Whether the endpoint is out of use for a reason other than its version. */
+        public boolean isTroubled() {
+            return !serves() && !state.equals(EndpointFact.WAITING.label());
+        }
+
+        public String text() {
+            return why == null || why.isEmpty() ? state : state + " (" + why + ")";
+        }
+    }
+
+    /** A version, as {@link RolloutPlan.Entry} describes it. Only a canary has {@code percent} and {@code progress}. */
+    public record Version(
+            String version,
+            int endpoints,
+            RolloutPlan.Role state,
+            String why,
+            boolean current,
+            boolean held,
+            Optional<Integer> percent,
+            Optional<String> progress) {
+        static Version of(RolloutPlan.Entry entry, RolloutStatus rollout) {
+            boolean canary = entry.role() == RolloutPlan.Role.CANARY;
+            return new Version(
+                    entry.version().text(),
+                    entry.endpoints(),
+                    entry.role(),
+                    entry.why(),
+                    entry.version().equals(rollout.plan().current()),
+                    entry.held(),
+                    canary ? Optional.of(entry.percent()) : Optional.empty(),
+                    canary ? rollout.progress() : Optional.empty());
+        }
+    }
+
+    /** Returns the number of endpoints from which clients get responses. */
+    public long servingEndpoints() {
+        return endpoints.stream()
+                .filter(endpoint -> endpoint.condition.serves())
+                .count();
+    }
+
+    /** Returns a copy with at most {@code limit} endpoints and with their full count. Fit endpoints are the first to be left out. */
+    ApplicationEntry withEndpointLimit(int limit) {
+        List<Endpoint> shown = endpoints.size() <= limit
+                ? endpoints
+                : endpoints.stream()
+                        .sorted(Comparator.comparing(endpoint -> endpoint.condition.isFit()))
+                        .limit(limit)
+                        .toList();
+        Optional<Integer> count = Optional.of(Math.max(endpointCount.orElse(0), endpoints.size()));
+        return new ApplicationEntry(
+                name,
+                protocol,
+                domains,
+                waiting,
+                forgottenAt,
+                figures,
+                errors,
+                shown,
+                versions,
+                count,
+                requestsByLoadBalancer);
+    }
+}

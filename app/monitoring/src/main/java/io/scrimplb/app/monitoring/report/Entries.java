@@ -1,0 +1,42 @@
+package io.scrimplb.app.monitoring.report;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.seed.io.JsonBindingException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Converts between records and the JSON lists that load balancers exchange and that the API returns. Stateless. */
+final class Entries {
+    /** The field of a merged entry that names the load balancers that reported it. */
+    static final String SEEN_BY = "load-balancers";
+
+    private static final Logger LOG = LoggerFactory.getLogger(Entries.class);
+
+    private Entries() {}
+
+    /** Converts one record at a time, so that the records of a long list are not all in memory at once. */
+    static ArrayNode write(Stream<? extends Record> records) {
+        ArrayNode entries = JsonNodeFactory.instance.arrayNode();
+        records.forEachOrdered(record -> entries.add(JsonBinding.STANDARD.toTree(record)));
+        return entries;
+    }
+
+    /** Skips entries that cannot be read, which a load balancer of another version may send. */
+    static <T> List<T> read(Iterable<JsonNode> entries, Class<T> type) {
+        List<T> records = new ArrayList<>();
+        for (JsonNode entry : entries) {
+            try {
+                records.add(JsonBinding.STANDARD.fromTree(entry, type));
+            } catch (JsonBindingException e) {
+                LOG.debug("skipped an unreadable {}: {}", type.getSimpleName(), e.getMessage());
+            }
+        }
+        return records;
+    }
+}

@@ -1,0 +1,68 @@
+package io.scrimplb.app.monitoring.report;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.status.ProblemEntry;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/** Merges the problems that several load balancers report. Stateless. */
+final class ProblemMerge {
+    /**
+     * A problem as load balancers send it to each other.
+     *
+     * @param identity a hash of {@link Problem#identity}
+     */
+    record Identified(String identity, @JsonUnwrapped ProblemEntry problem) {
+        static Identified of(Problem problem) {
+            UUID hash = UUID.nameUUIDFromBytes(problem.identity().getBytes(StandardCharsets.UTF_8));
+            return new Identified(Long.toHexString(hash.getMostSignificantBits()), ProblemEntry.of(problem));
+        }
+    }
+
+    private ProblemMerge() {}
+
+    /**
+     * Returns each problem once, errors first and then the oldest. The text is that of the first load balancer by name, so it does not depend on
+     * which load balancer is asked.
+     *
+     * @param responses lists of {@link Identified}, by load balancer
+     * @param unanswered the host names of the load balancers that have not sent their lists
+     */
+    static Stream<ProblemEntry> merge(Map<String, ArrayNode> responses, List<String> unanswered) {
+        Map<String, ProblemEntry> merged = new TreeMap<>();
+        new TreeMap<>(responses).forEach((loadBalancer, entries) -> {
+            for (Identified reported : Entries.read(entries, Identified.class)) {
+                ProblemEntry shown = merged.getOrDefault(reported.identity, reported.problem);
+                List<String> reporters = new ArrayList<>(shown.loadBalancers());
+                reporters.add(loadBalancer);
+                Instant since = reported.problem.since();
+                merged.put(
+                        reported.identity,
+                        shown.withReporters(reporters, since.isBefore(shown.since()) ? since : shown.since()));
+            }
+        });
+        for (String name : unanswered) {
+            Identified silent = Identified.of(silent(name));
+            merged.putIfAbsent(silent.identity, silent.problem);
+        }
+        return merged.values().stream()
+                .sorted(Comparator.comparing(ProblemEntry::severity).thenComparing(ProblemEntry::since));
+    }
+
+    private static Problem silent(String name) {
+        return new Problem(
+                        new Subject("load balancer", name),
+                        "its own problems are missing from this list: check that the machine runs and is not overloaded, and its network")
+                .called(Problem.AWAY, name + " does not answer");
+    }
+}

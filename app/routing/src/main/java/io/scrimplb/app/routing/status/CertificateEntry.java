@@ -1,0 +1,26 @@
+package io.scrimplb.app.routing.status;
+
+import io.scrimplb.app.core.certificates.CertificateStatus;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** A certificate as the API lists it. The times are null while the certificate has not been obtained. */
+public record CertificateEntry(
+        String name,
+        String source,
+        List<String> hosts,
+        @Nullable Instant notBefore,
+        @Nullable Instant notAfter,
+        Optional<String> problem) {
+    public static CertificateEntry of(CertificateStatus certificate, Optional<String> problem) {
+        return new CertificateEntry(
+                certificate.name(),
+                certificate.origin().label(),
+                certificate.hosts(),
+                certificate.notBefore(),
+                certificate.notAfter(),
+                problem);
+    }
+}

@@ -1,0 +1,97 @@
+package io.scrimplb.app.routing.traffic;
+
+import static io.scrimplb.app.routing.traffic.TrafficStats.rounded;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import io.scrimplb.proxy.telemetry.LatencyDistribution;
+import java.util.NoSuchElementException;
+import java.util.Optional;
+import java.util.StringTokenizer;
+
+/**
+ * {@link TrafficStats} as JSON has them. Percentiles cannot be added, so load balancers send each other the latencies instead, and only a
+ * client gets percentiles. There are no percentiles without requests.
+ *
+ * @param latencies pairs of a bucket and its number of requests, such as {@code 17 5 18 1}. This is a text because an object would take most of
+ *     the time that is needed to read a response.
+ */
+public record TrafficFigures(
+        double requestsPerSecond,
+        double errorsPerSecond,
+        long inFlight,
+        @JsonInclude(Include.NON_DEFAULT) long streams,
+        @JsonInclude(Include.NON_DEFAULT) String latencies,
+        Optional<Double> p50Seconds,
+        Optional<Double> p95Seconds,
+        Optional<Double> p99Seconds) {
+    public static final TrafficFigures NONE = forClient(new TrafficStats());
+
+    private static final double MICROS_PER_SECOND = 1e6;
+
+    /** Returns figures that a load balancer can add to those of others. */
+    public static TrafficFigures forMerging(TrafficStats stats) {
+        StringBuilder counts = new StringBuilder();
+        for (int bucket = 0; bucket < LatencyDistribution.BUCKETS; bucket++) {
+            long count = stats.latencies().count(bucket);
+            if (count > 0) {
+                counts.append(bucket).append(' ').append(count).append(' ');
+            }
+        }
+        return new TrafficFigures(
+                rounded(stats.requestsPerSecond()),
+                rounded(stats.errorsPerSecond()),
+                stats.inFlight(),
+                stats.streams(),
+                counts.toString(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
+    }
+
+    /** Adds figures that {@link #forMerging} created, and returns the sum as a client gets it. */
+    public static TrafficFigures sum(Iterable<TrafficFigures> parts) {
+        TrafficStats sum = new TrafficStats();
+        for (TrafficFigures part : parts) {
+            sum.addStreams(part.streams)
+                    .add(part.requestsPerSecond, part.errorsPerSecond, part.inFlight, part.distribution());
+        }
+        return forClient(sum);
+    }
+
+    private static TrafficFigures forClient(TrafficStats stats) {
+        return new TrafficFigures(
+                rounded(stats.requestsPerSecond()),
+                rounded(stats.errorsPerSecond()),
+                stats.inFlight(),
+                stats.streams(),
+                "",
+                percentile(stats.latencies(), 0.5),
+                percentile(stats.latencies(), 0.95),
+                percentile(stats.latencies(), 0.99));
+    }
+
+    private static Optional<Double> percentile(LatencyDistribution distribution, double share) {
+        return distribution.count() == 0
+                ? Optional.empty()
+                : Optional.of(Math.round(distribution.percentile(share) * MICROS_PER_SECOND) / MICROS_PER_SECOND);
+    }
+
+    private LatencyDistribution distribution() {
+        LatencyDistribution distribution = new LatencyDistribution();
+        StringTokenizer words = new StringTokenizer(latencies);
+        try {
+            while (words.hasMoreTokens()) {
+                int bucket = Integer.parseInt(words.nextToken());
+                long count = Long.parseLong(words.nextToken());
+                if (bucket >= 0 && bucket < LatencyDistribution.BUCKETS && count > 0) {
+                    distribution.add(bucket, count);
+                }
+            }
+            return distribution;
+        } catch (NumberFormatException | NoSuchElementException e) {
+            // The text comes from a load balancer of another version. Its other figures still count.
+            return new LatencyDistribution();
+        }
+    }
+}
