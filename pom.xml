@@ -537,6 +537,9 @@
         <artifactId>spotless-maven-plugin</artifactId>
         <configuration>
           <java>
+            <includes>
+              <include>src/*/java/**/*.java</include>
+            </includes>
             <!-- It also removes unused imports. -->
             <palantirJavaFormat>
               <version>2.103.0</version>

@@ -16,13 +16,8 @@
     <module>model</module>
     <module>core</module>
     <module>routing</module>
-    <!-- The feature modules. None of them may depend on another. -->
-    <module>agent</module>
-    <module>acme</module>
-    <module>access</module>
-    <module>files</module>
-    <module>monitoring</module>
-    <module>fleet</module>
+    <!-- Lists the feature modules. -->
+    <module>features</module>
     <!-- Builds the jar. -->
     <module>main</module>
   </modules>

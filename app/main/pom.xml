@@ -4,8 +4,9 @@
 
   <parent>
     <groupId>io.scrimplb</groupId>
-    <artifactId>scrimp-app</artifactId>
+    <artifactId>scrimp-features</artifactId>
     <version>1.0.0</version>
+    <relativePath>../features</relativePath>
   </parent>
 
   <artifactId>scrimp-main</artifactId>
@@ -18,36 +19,6 @@
   </properties>
 
   <dependencies>
-    <dependency>
-      <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-agent</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-acme</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-access</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-files</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-monitoring</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-fleet</artifactId>
-      <version>${project.version}</version>
-    </dependency>
     <!-- Named here, and before S3Proxy, so that its exclusions decide which parts of the AWS SDK get into the jar. -->
     <dependency>
       <groupId>io.scrimplb</groupId>
@@ -88,41 +59,6 @@
     <dependency>
       <groupId>io.scrimplb</groupId>
       <artifactId>scrimp-routing</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-agent</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-acme</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-access</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-files</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-monitoring</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>

@@ -7,6 +7,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.ArchConfiguration;
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
@@ -46,9 +47,16 @@ public final class PackageTable {
 
     /** Fails if the table does not list every package, or if a package depends on one after it. */
     public void check() {
+        checkExcept(List.of());
+    }
+
+    /** Like {@link #check}, but ignores some packages and all below them. Their names are relative to the root. */
+    public void checkExcept(List<String> ignored) {
+        String[] trees = absolute(ignored.stream().map(name -> name + "..").toArray(String[]::new));
+        DescribedPredicate<JavaClass> inTable = resideInAPackage(root + "..").and(not(resideInAnyPackage(trees)));
         Set<String> existing = classes.stream()
+                .filter(inTable)
                 .map(JavaClass::getPackageName)
-                .filter(name -> name.startsWith(root))
                 .collect(Collectors.toCollection(TreeSet::new));
         assertThat(packages).containsExactlyInAnyOrderElementsOf(existing);
         for (int i = 0; i < packages.size(); i++) {
@@ -56,7 +64,7 @@ public final class PackageTable {
             noClasses()
                     .that(resideInAPackage(packages.get(i)))
                     .should()
-                    .dependOnClassesThat(resideInAPackage(root + "..").and(not(resideInAnyPackage(allowed))))
+                    .dependOnClassesThat(inTable.and(not(resideInAnyPackage(allowed))))
                     .check(classes);
         }
     }

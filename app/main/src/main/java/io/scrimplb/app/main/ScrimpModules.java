@@ -13,7 +13,7 @@ import io.scrimplb.app.routing.local.DirectoryServers;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The feature modules of the program. To add or remove one, change this list and the POMs. */
+/** The feature modules of the program. To add or remove one, change this list and {@code app/features/pom.xml}. */
 public final class ScrimpModules {
     /** In the order in which they are added to a load balancer, and in which their keys are listed. */
     public static final List<FeatureModule> ALL = List.of(

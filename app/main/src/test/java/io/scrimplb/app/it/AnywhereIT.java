@@ -1,5 +1,7 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.app.main.BuiltModules.FLEET;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -195,6 +197,7 @@ class AnywhereIT {
 
     @Test
     void aChildBehindNatServesItsParentAndBelievesNoLocalUser() throws Exception {
+        assumeModules(FLEET);
         fabric.host("router", 9);
         fabric.behindNat("child", "router");
         rig.applications(HomeServer.class, fabric, "child", "127.0.0.1", "8081");

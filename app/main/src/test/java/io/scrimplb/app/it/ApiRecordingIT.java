@@ -1,5 +1,8 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.app.main.BuiltModules.FLEET;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -152,6 +155,7 @@ class ApiRecordingIT {
 
     @Test
     void answersAndOutputAreAsRecorded() throws Exception {
+        assumeModules(FLEET);
         startCluster();
         StringBuilder text = new StringBuilder();
         for (String step : SCRIPT.lines().toList()) {

@@ -1,5 +1,7 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.app.main.BuiltModules.FLEET;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.acme.order.Pebble;
@@ -76,6 +78,7 @@ class DnsChallengeIT {
 
     @Test
     void allNameServersOfTheClusterAnswerForALoadBalancerThatHasNone() throws Exception {
+        assumeModules(FLEET);
         int first = Ports.any();
         int second = Ports.any();
         List<Dig> servers = List.of(new Dig(first), new Dig(second));

@@ -1,5 +1,7 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.app.main.BuiltModules.FILES;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
@@ -185,6 +187,7 @@ class PathFuzzIT {
     @Test
     @Timeout(value = 365, unit = TimeUnit.DAYS) // The real limit depends on the number of cases; see LIMIT_PER_CASE.
     void noApplicationFindsAProtectedPathInARequestThatHasSkippedItsFilter() throws Exception {
+        assumeModules(FILES);
         long seed = Long.getLong("scrimp.test.seed", 1);
         Map<String, String> programs = PathParsers.start(rig, directory);
         startBalancer(programs);

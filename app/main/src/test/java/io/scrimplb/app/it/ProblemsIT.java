@@ -1,5 +1,7 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.app.main.BuiltModules.FILES;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -106,6 +108,7 @@ class ProblemsIT {
 
     @Test
     void eachFaultIsNamedEverywhereAndGoesWithItsCure() throws Exception {
+        assumeModules(FILES);
         site = new Site(rig, directory);
         webhook = startWebhook();
         alive = rig.closing(TestEndpoint.named("ok")).port();

@@ -1,5 +1,7 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.app.main.BuiltModules.FLEET;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -211,6 +213,7 @@ class RevocationIT {
 
     @Test
     void aChildInATreeFollowsARotationOfItsParents() throws Exception {
+        assumeModules(FLEET);
         ObjectNode config =
                 Site.object().put("bind-address", "127.0.0.1").put("port", 0).put("admin-address", "off");
         ObjectNode own = config.putObject("load-balancer-config")

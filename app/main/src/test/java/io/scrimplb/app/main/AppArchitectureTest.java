@@ -1,5 +1,7 @@
 package io.scrimplb.app.main;
 
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -12,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The packages of the modules of {@code app}. Maven keeps the modules apart; this test orders the packages within them. */
+/** Rules for all modules of {@code app}, and the order of the shared packages. Each feature module orders its packages in its own test. */
 final class AppArchitectureTest {
     private static final PackageTable PACKAGES = new PackageTable(
             "io.scrimplb.app",
@@ -53,46 +55,6 @@ final class AppArchitectureTest {
             "routing.problems",
             "routing.tunnel",
             "routing.balancer",
-            "agent.containers.engine",
-            "agent.containers",
-            "agent.deploy",
-            "agent.announce",
-            "agent.api",
-            "agent.cli",
-            "agent",
-            "acme.order",
-            "acme",
-            "access.config",
-            "access.abuse",
-            "access.auth.oidc",
-            "access.auth",
-            "access.api",
-            "access.cli",
-            "access",
-            "files.server",
-            "files",
-            "monitoring.config",
-            "monitoring.accesslog",
-            "monitoring.alert",
-            "monitoring.console",
-            "monitoring.metrics",
-            "monitoring.report",
-            "monitoring.doctor",
-            "monitoring.api",
-            "monitoring.cli",
-            "monitoring",
-            "fleet.config",
-            "fleet.database",
-            "fleet.dns",
-            "fleet.orchestrator.actuator",
-            "fleet.orchestrator.context",
-            "fleet.orchestrator.scaling",
-            "fleet.orchestrator",
-            "fleet.postgresql",
-            "fleet.cli",
-            "fleet.tree",
-            "fleet.vip",
-            "fleet",
             "main",
             "main.backend",
             "main.balancer",
@@ -108,7 +70,26 @@ final class AppArchitectureTest {
 
     @Test
     void packagesDependOnlyOnThoseBeforeThem() {
-        PACKAGES.check();
+        PACKAGES.checkExcept(BuiltModules.names());
+    }
+
+    @Test
+    void noPackagesDependOnEachOtherInACycle() {
+        slices().matching("io.scrimplb.app.(**)").should().beFreeOfCycles().check(PACKAGES.classes());
+    }
+
+    @Test
+    void onlyMainUsesAFeatureModule() {
+        for (String module : BuiltModules.names()) {
+            String packages = "io.scrimplb.app." + module + "..";
+            noClasses()
+                    .that()
+                    .resideOutsideOfPackages(packages, "io.scrimplb.app.main..")
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAPackage(packages)
+                    .check(PACKAGES.classes());
+        }
     }
 
     /** Besides the workers: the control thread, the watchdog, the access log, the admin pools and a shutdown hook. */

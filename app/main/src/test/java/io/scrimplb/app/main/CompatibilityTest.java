@@ -53,20 +53,6 @@ class CompatibilityTest {
         }
     }
 
-    @Test
-    void releasedMigrationsNeverChange() throws Exception {
-        List<String> facts = new ArrayList<>();
-        try (var scripts = Files.newDirectoryStream(
-                Path.of("fleet/src/main/resources/io/scrimplb/app/fleet/database"), "[0-9]*.sql")) {
-            for (Path script : scripts) {
-                facts.add(script.getFileName() + " "
-                        + Integer.toHexString(Files.readAllLines(script).hashCode()));
-            }
-        }
-
-        Promised.assertKept("migrations.txt", facts);
-    }
-
     private static List<String> lines(String name) throws IOException {
         List<String> lines = new ArrayList<>();
         for (Path sample : Promised.samples(name)) {

@@ -2,7 +2,9 @@ package io.scrimplb.app.main.runtime;
 
 import io.scrimplb.app.core.feature.RunningRole;
 import io.scrimplb.app.core.process.jvm.ClassDataArchive;
+import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.backend.Backend;
+import io.scrimplb.app.routing.balancer.FeatureModule;
 import java.io.File;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -44,11 +46,6 @@ final class ProgramClasses {
             "io.scrimplb.app.core.certificates",
             "io.scrimplb.app.monitoring.report",
             "io.scrimplb.app.monitoring.metrics",
-            "io.scrimplb.app.access",
-            "io.scrimplb.app.acme",
-            "io.scrimplb.app.agent",
-            "io.scrimplb.app.fleet",
-            "io.scrimplb.app.monitoring",
             "io.scrimplb.app.routing",
             "io.scrimplb.app.routing.balancer",
             "io.scrimplb.app.routing.registry",
@@ -75,8 +72,15 @@ final class ProgramClasses {
 
     private static List<String> unneeded(RunningRole role, ClassLoader loader) {
         // A process runs only one command.
-        List<String> packages = new ArrayList<>(
-                List.of("io.scrimplb.app.main.cli", "io.scrimplb.app.core.cli", "io.scrimplb.app.fleet.cli"));
+        List<String> packages = new ArrayList<>(List.of("io.scrimplb.app.main.cli", "io.scrimplb.app.core.cli"));
+        for (FeatureModule module : ScrimpModules.ALL) {
+            String top = module.getClass().getPackageName();
+            packages.add(top + ".cli");
+            // A backend creates every module, but adds none of them to a load balancer.
+            if (role instanceof Backend) {
+                packages.add(top);
+            }
+        }
         if (role instanceof Backend) {
             packages.addAll(OF_LOAD_BALANCERS);
             if (FORWARDING.stream().allMatch(name -> loader.getDefinedPackage(name) == null)) {

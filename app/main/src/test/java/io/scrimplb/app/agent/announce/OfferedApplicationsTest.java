@@ -1,11 +1,13 @@
 package io.scrimplb.app.agent.announce;
 
+import static io.scrimplb.app.main.BuiltModules.FILES;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.files.FilesModule;
+import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.TunnelMode;
@@ -30,7 +32,7 @@ final class OfferedApplicationsTest {
     private final ManualWorker lookups = new ManualWorker();
     private List<String> records = List.of();
     private final LocalApplications local =
-            new LocalApplications((from, to) -> false, true, Optional.empty(), new FilesModule());
+            new LocalApplications((from, to) -> false, true, Optional.empty(), ScrimpModules.directoryServers());
     private final OfferedApplications announcement = new OfferedApplications(
             List.of("directory"), local, new HostLookups(this::lookUp, lookups), null, TunnelMode.ON);
 
@@ -41,6 +43,7 @@ final class OfferedApplicationsTest {
 
     @Test
     void aFileCannotNameThePortOfAnotherApplicationsDirectory() throws IOException {
+        assumeModules(FILES);
         int port = add("site", "\"files\": \"" + directory + "\"").get(0).applicationPort();
 
         assertThat(add("thief", "\"application-port\": " + port))

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.config;
 
+import static io.scrimplb.app.main.BuiltModules.FLEET;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.GeneratedPage;
@@ -16,6 +18,7 @@ import org.junit.jupiter.api.Test;
 final class ConfigReferenceTest {
     @Test
     void theReferencePageIsUpToDate() throws IOException {
+        assumeModules(FLEET);
         GeneratedPage.assertCurrent("configuration.md", ConfigReference.markdown());
     }
 
@@ -30,6 +33,7 @@ final class ConfigReferenceTest {
 
     @Test
     void releasedKeysKeepTheirNamesValuesAndDefaults() throws IOException {
+        assumeModules(FLEET);
         List<String> facts =
                 new ArrayList<>(facts(ScrimpModules.schema().root().keys()).toList());
         ProviderSchema.all()

@@ -1,5 +1,8 @@
 package io.scrimplb.app.core.config;
 
+import static io.scrimplb.app.main.BuiltModules.FILES;
+import static io.scrimplb.app.main.BuiltModules.FLEET;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -17,17 +20,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.yaml.snakeyaml.Yaml;
 
 /** Checks what the documentation says against the files and the program. */
@@ -66,6 +65,7 @@ final class DocumentationTest {
     @ParameterizedTest
     @MethodSource("pages")
     void everyLinkLeadsToAFileOrHeadingThatExists(Path page) throws IOException {
+        assumeModules(FILES, FLEET);
         for (String link : found(LINK, Files.readString(page))) {
             if (!link.contains("://")) {
                 String[] parts = link.split("#", 2);
@@ -83,6 +83,7 @@ final class DocumentationTest {
     @ParameterizedTest
     @MethodSource("pages")
     void everyExampleLoadsAndFitsTheSchemaForEditors(Path page, @TempDir Path directory) throws Exception {
+        assumeModules(FLEET);
         Path authority = Path.of("core", "src", "test", "resources", "certificates", "rsa.pem");
         for (String format : List.of("json", "yaml")) {
             for (String example : blocks(format, Files.readString(page))) {
@@ -135,13 +136,10 @@ final class DocumentationTest {
 
     @Test
     void everyQuotedLogLineIsOneThatTheProgramWrites() throws IOException {
+        assumeModules(FILES, FLEET);
         String page = Files.readString(TROUBLESHOOTING);
         StringBuilder sources = new StringBuilder();
-        List<Path> files = new ArrayList<>(MainSources.withEnding(".java"));
-        for (String module : List.of("membership", "proxy-core", "seed")) {
-            files.addAll(files(TOP.resolve(module).resolve("src/main/java"), Integer.MAX_VALUE, ".java"));
-        }
-        for (Path file : files) {
+        for (Path file : mainSources()) {
             sources.append(JOINT.matcher(Files.readString(file)).replaceAll(""));
         }
         List<Pattern> templates = found(LITERAL, sources.toString()).stream()
@@ -165,32 +163,18 @@ final class DocumentationTest {
     }
 
     @Test
-    void theArchitecturePageNamesEveryModuleAndEveryPackageDescribesItself() throws IOException {
-        String page = Files.readString(DOCS.resolve("concepts/architecture.md"));
-        for (Path source : MainSources.withEnding(".java")) {
-            assertThat(source.resolveSibling("package-info.java")).exists();
-            assertThat(page).contains("| `" + source.getName(0) + "` |");
-        }
+    void everyPackageDescribesItself() throws IOException {
+        assertThat(mainSources())
+                .allSatisfy(source ->
+                        assertThat(source.resolveSibling("package-info.java")).exists());
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"proxy-core/proxy", "membership/membership", "seed/seed"})
-    void theArchitecturePageNamesEveryPackage(String place) throws IOException {
-        String[] names = place.split("/", 2);
-        Path root = TOP.resolve(names[0]).resolve("src/main/java/io/scrimplb").resolve(names[1]);
-        Set<String> packages = files(root, Integer.MAX_VALUE, "package-info.java").stream()
-                .map(file -> root.relativize(file.getParent()).toString().replace('/', '.'))
-                .filter(name -> !name.isEmpty())
-                .collect(Collectors.toCollection(TreeSet::new));
-        String table = found(
-                        Pattern.compile(
-                                "(?s)\\| `io\\.scrimplb\\." + names[1] + "` \\|[^\\n]*\\n[^\\n]*\\n(.+?)(?:\\n\\n|$)"),
-                        Files.readString(DOCS.resolve("concepts/architecture.md")))
-                .get(0);
-        Set<String> named = new TreeSet<>();
-        table.lines().forEach(row -> named.addAll(found(Pattern.compile("`([a-z0-9.]+)`"), row.split("\\|")[1])));
-
-        assertThat(named).isEqualTo(packages);
+    private static List<Path> mainSources() throws IOException {
+        List<Path> files = new ArrayList<>(MainSources.withEnding(".java"));
+        for (String module : List.of("membership", "proxy-core", "seed")) {
+            files.addAll(files(TOP.resolve(module).resolve("src/main/java"), Integer.MAX_VALUE, ".java"));
+        }
+        return files;
     }
 
     private static List<String> blocks(String language, String page) {

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.config;
 
+import static io.scrimplb.app.main.BuiltModules.FLEET;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -104,6 +106,9 @@ class SampleFilesTest {
                 "orchestrator: {dry-run: true, max: 2, voters: 3}"
             })
     void aRemovedKeyGetsOneLineThatSaysWhatToDo(String key, @TempDir Path directory) {
+        if (key.startsWith("dns:") || key.startsWith("orchestrator:")) {
+            assumeModules(FLEET);
+        }
         assertThatThrownBy(() -> LOADING.text(directory, "lb.yaml", "load-balancer-config: {" + key + "}")
                         .as(Role.LOAD_BALANCER)
                         .load())

@@ -1,5 +1,7 @@
 package io.scrimplb.app.main.balancer;
 
+import static io.scrimplb.app.main.BuiltModules.FLEET;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -23,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,6 +45,12 @@ final class LoadBalancerTest {
             RefusingAddress.portForLater(),
             "dns",
             RefusingAddress.portForLater());
+
+    /** The name server stands for a feature that has a port of its own. */
+    @BeforeEach
+    void needsTheNameServer() {
+        assumeModules(FLEET);
+    }
 
     private LoadBalancer start() throws Exception {
         Path file = Files.writeString(directory.resolve("lb.json"), """

@@ -1,5 +1,8 @@
 package io.scrimplb.app.main.cli;
 
+import static io.scrimplb.app.main.BuiltModules.FLEET;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
+
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.process.GeneratedPage;
 import io.scrimplb.app.core.process.Promised;
@@ -47,6 +50,7 @@ class CommandReferenceTest {
 
     @Test
     void theReferencePageIsUpToDate() throws IOException {
+        assumeModules(FLEET);
         StringBuilder page = new StringBuilder(HEAD.formatted(program.getUsageMessage(Ansi.OFF)));
         for (CommandSpec command : commands(program).toList()) {
             if (!command.name().equals("help")) {
@@ -86,6 +90,7 @@ class CommandReferenceTest {
 
     @Test
     void releasedCommandsKeepTheirFlagsAndExitCodes() throws Exception {
+        assumeModules(FLEET);
         List<String> facts = new ArrayList<>();
         for (CommandSpec command : Stream.concat(Stream.of(program.getCommandSpec()), commands(program))
                 .toList()) {

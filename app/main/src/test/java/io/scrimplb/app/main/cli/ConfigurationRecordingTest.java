@@ -1,5 +1,9 @@
 package io.scrimplb.app.main.cli;
 
+import org.junit.jupiter.api.BeforeEach;
+import static io.scrimplb.app.main.BuiltModules.FLEET;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.app.core.process.Recording;
@@ -31,6 +35,11 @@ class ConfigurationRecordingTest {
     Path directory;
 
     private record Outcome(int exitCode, String out, String err) {}
+
+    @BeforeEach
+    void theRecordingsContainTheKeysOfFleet() {
+        assumeModules(FLEET);
+    }
 
     static List<String> sections() throws IOException {
         try (Stream<Path> files = Files.list(Recording.DIRECTORY.resolve("configuration"))) {

@@ -1,5 +1,7 @@
 package io.scrimplb.app.main.cli;
 
+import static io.scrimplb.app.main.BuiltModules.FLEET;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -336,6 +338,7 @@ class RemoveClosedPathsTest {
 
     @Test
     void aParentKeepsClosedWhatOnlyItsChildKnewToBeProtected() throws Exception {
+        assumeModules(FLEET);
         Balancer parent = new Balancer("parent", "top");
         await().until(() -> Files.exists(directory.resolve("top.seeds")));
         Balancer child = new Balancer("child", "leaf", ", parents: {" + member("top") + "}");

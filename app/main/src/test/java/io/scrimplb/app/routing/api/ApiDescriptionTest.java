@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.api;
 
+import static io.scrimplb.app.main.BuiltModules.FLEET;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.GeneratedPage;
@@ -19,6 +21,7 @@ class ApiDescriptionTest {
 
     @Test
     void everyResourceOfALoadBalancerIsDescribedAsPromisedAndAnswersSo() throws Exception {
+        assumeModules(FLEET);
         StringWriter said = new StringWriter();
         List<String> differences = new ArrayList<>();
         try (Demo demo = Demo.start(new PrintWriter(said))) {

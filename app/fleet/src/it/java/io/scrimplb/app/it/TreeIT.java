@@ -1,5 +1,7 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.app.main.BuiltModules.FILES;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -479,6 +481,7 @@ class TreeIT {
 
     @Test
     void theProtectionOfTheTopCoversRewritesAndFallbacksOfAllLevels() throws Exception {
+        assumeModules(FILES);
         Path files = Files.createDirectories(directory.resolve("site/assets")).getParent();
         Files.writeString(files.resolve("assets/a.css"), "style");
         Files.writeString(files.resolve("index.html"), "private");

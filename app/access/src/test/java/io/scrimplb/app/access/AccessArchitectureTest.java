@@ -1,0 +1,11 @@
+package io.scrimplb.app.access;
+
+import io.scrimplb.testing.PackageTable;
+import org.junit.jupiter.api.Test;
+
+final class AccessArchitectureTest {
+    @Test
+    void packagesDependOnlyOnThoseBeforeThem() {
+        new PackageTable("io.scrimplb.app.access", "config", "abuse", "auth.oidc", "auth", "api", "cli", "").check();
+    }
+}

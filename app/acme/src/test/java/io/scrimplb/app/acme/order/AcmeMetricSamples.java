@@ -1,0 +1,11 @@
+package io.scrimplb.app.acme.order;
+
+import io.scrimplb.app.core.metrics.MetricSamples;
+import io.scrimplb.app.core.metrics.Metrics;
+
+public final class AcmeMetricSamples implements MetricSamples {
+    @Override
+    public void addTo(Metrics metrics) {
+        new AcmeMetrics(metrics);
+    }
+}

@@ -1,0 +1,37 @@
+package io.scrimplb.app.fleet;
+
+import io.scrimplb.app.core.metrics.MetricSamples;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.store.StoreStatus;
+import io.scrimplb.app.fleet.dns.DnsService;
+import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorFigures;
+import io.scrimplb.app.fleet.postgresql.PostgresStore;
+import io.scrimplb.app.fleet.vip.VirtualIp;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+public final class FleetMetricSamples implements MetricSamples {
+    @Override
+    public void addTo(Metrics metrics) {
+        Stream.of("answered", "nxdomain", "servfail", "refused", "malformed", "limited")
+                .collect(Collectors.toMap(result -> result, result -> new LongAdder()))
+                .forEach((result, count) -> metrics.counter(DnsService.DNS_QUERIES, count::sum, "result", result));
+        metrics.gauge(DnsService.DNS_ADDRESSES, () -> 1);
+        OrchestratorFigures.register(
+                metrics,
+                () -> new OrchestratorFigures(
+                        true, 1, Map.of("load balancers", new OrchestratorFigures.Machines(3, 2)), Map.of()));
+        metrics.gauge(VirtualIp.VIRTUAL_IP_HELD, () -> 1);
+        for (StoreStatus.Way way : StoreStatus.Way.values()) {
+            metrics.gauge(
+                    PostgresStore.CONFIG_WAY,
+                    () -> way == StoreStatus.Way.PUSH ? 1 : 0,
+                    "way",
+                    way.name().toLowerCase(Locale.ROOT));
+        }
+        metrics.gauge(PostgresStore.CONFIG_SERIAL, () -> 1);
+    }
+}

@@ -1,0 +1,23 @@
+package io.scrimplb.app.monitoring;
+
+import io.scrimplb.testing.PackageTable;
+import org.junit.jupiter.api.Test;
+
+final class MonitoringArchitectureTest {
+    @Test
+    void packagesDependOnlyOnThoseBeforeThem() {
+        new PackageTable(
+                        "io.scrimplb.app.monitoring",
+                        "config",
+                        "accesslog",
+                        "alert",
+                        "console",
+                        "metrics",
+                        "report",
+                        "doctor",
+                        "api",
+                        "cli",
+                        "")
+                .check();
+    }
+}

@@ -1,0 +1,65 @@
+package io.scrimplb.app.monitoring;
+
+import io.scrimplb.app.core.certificates.CertificateSource;
+import io.scrimplb.app.core.certificates.CertificateStatus;
+import io.scrimplb.app.core.metrics.MetricSamples;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.monitoring.metrics.FakeTraffic;
+import io.scrimplb.app.monitoring.metrics.LoadBalancerMetrics;
+import io.scrimplb.proxy.telemetry.ApplicationCounters;
+import io.scrimplb.proxy.telemetry.DropReason;
+import io.scrimplb.proxy.telemetry.EndpointCounters;
+import io.scrimplb.proxy.telemetry.EndpointFact;
+import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.proxy.telemetry.HandshakeResult;
+import io.scrimplb.proxy.telemetry.ListenerCounters;
+import io.scrimplb.proxy.telemetry.RequestCounters;
+import io.scrimplb.proxy.telemetry.UpstreamCondition;
+import io.scrimplb.proxy.transport.MemoryBudget;
+import java.time.Instant;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+
+public final class MonitoringMetricSamples implements MetricSamples {
+    @Override
+    public void addTo(Metrics metrics) {
+        long now = System.nanoTime();
+        FakeTraffic traffic = new FakeTraffic();
+        RequestCounters requests = new RequestCounters("blog", "443", 1);
+        EndpointCounters endpoint = new EndpointCounters("blog", "web-1@10.0.0.3:3000", 1);
+        for (int status : new int[] {0, 101, 200, 302, 404, 500}) {
+            requests.finished(0, status, 1, now);
+            endpoint.ended(0, status, now);
+        }
+        traffic.requests.add(requests);
+        traffic.endpoints.add(endpoint);
+        ApplicationCounters application = new ApplicationCounters("blog", 1);
+        for (ErrorCause cause : ErrorCause.values()) {
+            application.error(0, cause);
+        }
+        traffic.applications.add(application);
+        ListenerCounters listener = new ListenerCounters("443", 1);
+        for (HandshakeResult result : HandshakeResult.values()) {
+            listener.handshake(0, result);
+        }
+        for (DropReason reason : DropReason.values()) {
+            listener.dropped(0, reason);
+        }
+        traffic.listeners.add(listener);
+        Map<EndpointFact, Instant> facts = new EnumMap<>(EndpointFact.class);
+        for (EndpointFact fact : EndpointFact.values()) {
+            facts.put(fact, Instant.EPOCH);
+        }
+        traffic.conditions.add(new UpstreamCondition(
+                "blog", 1, List.of(new UpstreamCondition.OfEndpoint("web-1", endpoint.backend(), 3, facts))));
+        LoadBalancerMetrics.traffic(metrics, traffic, UnaryOperator.identity());
+        CertificateStatus certificate = new CertificateStatus(
+                "chain.pem", CertificateSource.FILE, List.of(), Instant.EPOCH, Instant.now(), null, null);
+        LoadBalancerMetrics.certificates(metrics, () -> List.of(certificate));
+        LoadBalancerMetrics.maintenance(metrics, () -> List.of("blog"));
+        metrics.gauge(MonitoringModule.LEASES, () -> 1);
+        LoadBalancerMetrics.memory(metrics, new MemoryBudget(1));
+    }
+}
