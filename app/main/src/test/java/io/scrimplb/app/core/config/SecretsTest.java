@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.config;
 
+import static io.scrimplb.app.main.BuiltModules.FLEET;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -364,6 +366,7 @@ class SecretsTest {
 
     @Test
     void aTunnelToParentsNeedsASecretOrAToken() throws Exception {
+        assumeModules(FLEET);
         String parents = "SCRIMP_LOAD_BALANCER_CONFIG_PARENTS_";
         Loading loading = backend()
                 .with(parents + "PROVIDER", "manual")

@@ -1,5 +1,7 @@
 package io.scrimplb.app.main.cli;
 
+import static io.scrimplb.app.main.BuiltModules.FILES;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -274,6 +276,7 @@ class ApplicationCommandsTest {
 
     @Test
     void aDeployPublishesNoMoreThanAddDoes() throws Exception {
+        assumeModules(FILES);
         AdminClient operator = restartAndAskWithAnOperatorsToken();
         for (String target : List.of("" + wiki, "10.0.0.7:80", "/etc", "unix:/run/docker.sock")) {
             assertThat(operator.send("POST", "/api/v1/deploys/site", "{\"to\": \"" + target + "\"}", PATIENCE)
@@ -305,6 +308,7 @@ class ApplicationCommandsTest {
 
     @Test
     void aDirectoryIsServedAndAFileThatIsBrokenAtTheStartKeepsItsPathClosed() throws Exception {
+        assumeModules(FILES);
         Path pages = Files.createDirectories(directory.resolve("www/pages"));
         Files.writeString(pages.resolve("index.html"), "page");
         assertThat(scrimp("add", "pages=" + pages.getParent() + ",a.test/pages"))
