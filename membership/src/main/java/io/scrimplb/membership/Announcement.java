@@ -29,13 +29,7 @@ public record Announcement(
 
     /** For a backend that stays in the cluster. */
     public Announcement(long revision, @Nullable String advertiseAddress, List<Application> applications) {
-        this(revision, advertiseAddress, applications, false);
-    }
-
-    /** For a backend without a tunnel. */
-    public Announcement(
-            long revision, @Nullable String advertiseAddress, List<Application> applications, boolean leaving) {
-        this(revision, advertiseAddress, applications, leaving, TunnelMode.OFF);
+        this(revision, advertiseAddress, applications, false, TunnelMode.OFF);
     }
 
     /** One that does not say why an application is missing. */

@@ -57,35 +57,6 @@ public record Application(
         paths = List.copyOf(paths);
     }
 
-    /** An application at a plain port. */
-    public Application(
-            String name,
-            List<String> domains,
-            List<String> paths,
-            @Nullable Integer listenPort,
-            int applicationPort,
-            ApplicationProtocol protocol,
-            @Nullable String version,
-            int weight,
-            ApplicationOptions options,
-            @Nullable Branch branch) {
-        this(name, domains, paths, listenPort, applicationPort, protocol, version, weight, options, branch, null);
-    }
-
-    /** An application that a backend announces. */
-    public Application(
-            String name,
-            List<String> domains,
-            List<String> paths,
-            @Nullable Integer listenPort,
-            int applicationPort,
-            ApplicationProtocol protocol,
-            @Nullable String version,
-            int weight,
-            ApplicationOptions options) {
-        this(name, domains, paths, listenPort, applicationPort, protocol, version, weight, options, null);
-    }
-
     /** Returns an HTTP application for all hosts and paths, with the default weight and without a port. */
     public static Application named(String name) {
         return new Application(

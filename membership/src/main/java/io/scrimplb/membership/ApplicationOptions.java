@@ -24,35 +24,10 @@ public record ApplicationOptions(
         List<String> compatibleWith,
         @Nullable Content content) {
     /** All defaults. */
-    public static final ApplicationOptions NONE = new ApplicationOptions(null, null, null);
+    public static final ApplicationOptions NONE = new ApplicationOptions(null, null, null, null, List.of(), null);
 
     public ApplicationOptions {
         compatibleWith = List.copyOf(compatibleWith);
-    }
-
-    /** Options of an application that listens itself. */
-    public ApplicationOptions(
-            @Nullable BackendTls backendTls,
-            @Nullable ProxyProtocol proxyProtocol,
-            @Nullable Hsts hsts,
-            @Nullable String settings,
-            List<String> compatibleWith) {
-        this(backendTls, proxyProtocol, hsts, settings, compatibleWith, null);
-    }
-
-    /** Options without further compatible versions. */
-    public ApplicationOptions(
-            @Nullable BackendTls backendTls,
-            @Nullable ProxyProtocol proxyProtocol,
-            @Nullable Hsts hsts,
-            @Nullable String settings) {
-        this(backendTls, proxyProtocol, hsts, settings, List.of());
-    }
-
-    /** Options without further settings. */
-    public ApplicationOptions(
-            @Nullable BackendTls backendTls, @Nullable ProxyProtocol proxyProtocol, @Nullable Hsts hsts) {
-        this(backendTls, proxyProtocol, hsts, null);
     }
 
     public ApplicationOptions withBackendTls(@Nullable BackendTls backendTls) {

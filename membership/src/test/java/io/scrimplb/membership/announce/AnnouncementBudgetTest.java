@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.MembershipSpec;
 import java.util.List;
 import java.util.Set;
@@ -67,16 +65,8 @@ class AnnouncementBudgetTest {
                 1,
                 null,
                 IntStream.range(0, applications)
-                        .mapToObj(i -> new Application(
-                                "app-" + i,
-                                names,
-                                List.of("/"),
-                                null,
-                                80,
-                                ApplicationProtocol.HTTP,
-                                null,
-                                100,
-                                ApplicationOptions.NONE))
+                        .mapToObj(i ->
+                                Application.named("app-" + i).withDomains(names).withPort(80))
                         .toList());
     }
 }

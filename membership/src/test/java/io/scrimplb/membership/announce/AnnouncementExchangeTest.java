@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
@@ -404,8 +402,7 @@ class AnnouncementExchangeTest {
     }
 
     private static Application application(String name, List<String> domains) {
-        return new Application(
-                name, domains, List.of("/"), null, 8081, ApplicationProtocol.HTTP, null, 100, ApplicationOptions.NONE);
+        return Application.named(name).withDomains(domains).withPort(8081);
     }
 
     private static Member member(String id, String name, Role role) {

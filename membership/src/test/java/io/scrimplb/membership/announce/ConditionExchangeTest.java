@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
@@ -268,16 +266,10 @@ class ConditionExchangeTest {
 
     private byte[] announcement(String... applications) {
         List<Application> offered = Arrays.stream(applications)
-                .map(name -> new Application(
-                        name,
-                        List.of(name + ".example"),
-                        List.of("/"),
-                        443,
-                        8080,
-                        ApplicationProtocol.HTTP,
-                        null,
-                        100,
-                        ApplicationOptions.NONE))
+                .map(name -> Application.named(name)
+                        .withDomains(List.of(name + ".example"))
+                        .withListenPort(443)
+                        .withPort(8080))
                 .toList();
         return codec.encode(new WireMessage.Announce(new Announcement(1, null, offered)));
     }

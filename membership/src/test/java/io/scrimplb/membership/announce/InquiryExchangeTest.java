@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Inquiry;
@@ -114,16 +112,7 @@ class InquiryExchangeTest {
     }
 
     private static Application blog(String name) {
-        return new Application(
-                name,
-                List.of("blog.test"),
-                List.of("/"),
-                null,
-                3000,
-                ApplicationProtocol.HTTP,
-                null,
-                100,
-                ApplicationOptions.NONE);
+        return Application.named(name).withDomains(List.of("blog.test")).withPort(3000);
     }
 
     private static Member member(String name, Role role) {

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.wire.WireCodec;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.membership.wire.WireMessage;
@@ -78,18 +76,13 @@ class OwnAnnouncementTest {
     @Test
     void hundredApplicationsWithTenDomainsEachFitForAMemberWithAToken() {
         List<Application> applications = IntStream.range(0, 100)
-                .mapToObj(i -> new Application(
-                        "application-" + i,
-                        IntStream.range(0, 10)
+                .mapToObj(i -> Application.named("application-" + i)
+                        .withDomains(IntStream.range(0, 10)
                                 .mapToObj(d -> "www-" + d + ".application-" + i + ".example.com")
-                                .toList(),
-                        List.of("/"),
-                        443,
-                        8081,
-                        ApplicationProtocol.HTTP,
-                        "1.0.0",
-                        100,
-                        ApplicationOptions.NONE))
+                                .toList())
+                        .withListenPort(443)
+                        .withPort(8081)
+                        .withVersion("1.0.0"))
                 .toList();
 
         assertThat(new OwnAnnouncement(new WireCodec(), true)
@@ -103,16 +96,7 @@ class OwnAnnouncementTest {
                 revision,
                 null,
                 List.of(names).stream()
-                        .map(name -> new Application(
-                                name,
-                                List.of(),
-                                List.of("/"),
-                                null,
-                                80,
-                                ApplicationProtocol.HTTP,
-                                null,
-                                100,
-                                ApplicationOptions.NONE))
+                        .map(name -> Application.named(name).withPort(80))
                         .toList());
     }
 }

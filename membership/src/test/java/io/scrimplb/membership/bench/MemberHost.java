@@ -2,8 +2,6 @@ package io.scrimplb.membership.bench;
 
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
@@ -112,16 +110,12 @@ final class MemberHost {
     }
 
     private static Application application(String name, String path, int port) {
-        return new Application(
-                name,
-                List.of(name + ".example.com", "www." + name + ".example.com"),
-                List.of(path),
-                443,
-                port,
-                ApplicationProtocol.HTTP,
-                "1.4.2",
-                100,
-                ApplicationOptions.NONE);
+        return Application.named(name)
+                .withDomains(List.of(name + ".example.com", "www." + name + ".example.com"))
+                .withPaths(List.of(path))
+                .withListenPort(443)
+                .withPort(port)
+                .withVersion("1.4.2");
     }
 
     private void say(String line) {

@@ -5,8 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.MembershipException;
 import io.scrimplb.membership.MembershipSpec;
@@ -122,18 +120,13 @@ abstract class ClusterTest {
     }
 
     static Application application(String name, int domains) {
-        return new Application(
-                name,
-                IntStream.range(0, domains)
+        return Application.named(name)
+                .withDomains(IntStream.range(0, domains)
                         .mapToObj(i -> name + "-" + i + ".example.com")
-                        .toList(),
-                List.of("/"),
-                443,
-                8081,
-                ApplicationProtocol.HTTP,
-                "1.0",
-                100,
-                ApplicationOptions.NONE);
+                        .toList())
+                .withListenPort(443)
+                .withPort(8081)
+                .withVersion("1.0");
     }
 
     static void awaitMembers(int count, Node... nodes) {

@@ -3,8 +3,6 @@ package io.scrimplb.membership.transport;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
@@ -71,16 +69,12 @@ public final class WireFuzz {
     }
 
     static List<byte[]> seeds() {
-        Application blog = new Application(
-                "blog",
-                List.of("blog.example.com"),
-                List.of("/", "/api"),
-                443,
-                8081,
-                ApplicationProtocol.HTTP,
-                "1.0",
-                100,
-                ApplicationOptions.NONE);
+        Application blog = Application.named("blog")
+                .withDomains(List.of("blog.example.com"))
+                .withPaths(List.of("/", "/api"))
+                .withListenPort(443)
+                .withPort(8081)
+                .withVersion("1.0");
         Announcement announcement = new Announcement(7, "10.0.0.7", List.of(blog));
         List<byte[]> seeds = new ArrayList<>();
         for (WireMessage message : List.of(

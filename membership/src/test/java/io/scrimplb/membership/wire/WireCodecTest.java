@@ -33,24 +33,25 @@ class WireCodecTest {
     private final WireCodec codec = new WireCodec();
 
     static List<WireMessage> messages() {
-        Application full = new Application(
-                "blog",
-                List.of("blog.example.com", "*.blog.example.com"),
-                List.of("/", "/api"),
-                8443,
-                8081,
-                ApplicationProtocol.H2C,
-                "1.4.2",
-                7,
-                ApplicationOptions.NONE);
-        Application sparse = new Application(
-                "raw", List.of(), List.of("/"), null, 1, ApplicationProtocol.TCP, null, 1000, ApplicationOptions.NONE);
-        Application optional = withOptions(new ApplicationOptions(
-                new BackendTls("-----BEGIN CERTIFICATE-----\n" + "MIIB".repeat(4000), "inner.example.com", false),
-                ApplicationOptions.ProxyProtocol.V2,
-                new Hsts(31536000, true),
-                "{\"max-in-flight\":\"200\"}" + " ".repeat(3000),
-                List.of("2.3.x", ">=3.0.0 <3.2.0")));
+        Application full = Application.named("blog")
+                .withProtocol(ApplicationProtocol.H2C)
+                .withDomains(List.of("blog.example.com", "*.blog.example.com"))
+                .withPaths(List.of("/", "/api"))
+                .withListenPort(8443)
+                .withPort(8081)
+                .withVersion("1.4.2")
+                .withWeight(7);
+        Application sparse = Application.named("raw")
+                .withProtocol(ApplicationProtocol.TCP)
+                .withPort(1)
+                .withWeight(1000);
+        Application optional = withOptions(ApplicationOptions.NONE
+                .withBackendTls(new BackendTls(
+                        "-----BEGIN CERTIFICATE-----\n" + "MIIB".repeat(4000), "inner.example.com", false))
+                .withProxyProtocol(ApplicationOptions.ProxyProtocol.V2)
+                .withHsts(new Hsts(31536000, true))
+                .withSettings("{\"max-in-flight\":\"200\"}" + " ".repeat(3000))
+                .withCompatibleWith(List.of("2.3.x", ">=3.0.0 <3.2.0")));
         Announcement announcement = new Announcement(3, "10.0.0.9", List.of(full, sparse, optional));
         return List.of(
                 new WireMessage.Query(WireMessage.NOTHING_KNOWN),
@@ -93,8 +94,10 @@ class WireCodecTest {
     }
 
     private static Application withOptions(ApplicationOptions options) {
-        return new Application(
-                "optional", List.of(), List.of("/"), null, 1, ApplicationProtocol.HTTPS, null, 100, options);
+        return Application.named("optional")
+                .withProtocol(ApplicationProtocol.HTTPS)
+                .withPort(1)
+                .withOptions(options);
     }
 
     @ParameterizedTest
@@ -113,7 +116,9 @@ class WireCodecTest {
         byte[] bytes = codec.encode(new WireMessage.Announce(new Announcement(
                 1,
                 null,
-                List.of(withOptions(new ApplicationOptions(new BackendTls(ca, null, false), null, null, settings))))));
+                List.of(withOptions(ApplicationOptions.NONE
+                        .withBackendTls(new BackendTls(ca, null, false))
+                        .withSettings(settings))))));
         assertThat(new String(bytes, StandardCharsets.UTF_8).split("\"")).allMatch(part -> part.length() <= 2048);
     }
 
@@ -419,16 +424,10 @@ class WireCodecTest {
         List<String> domains =
                 IntStream.range(0, 100).mapToObj(i -> "d" + i + ".example.com").toList();
         List<Application> applications = IntStream.range(0, 600)
-                .mapToObj(i -> new Application(
-                        "a" + i,
-                        domains,
-                        List.of("/"),
-                        null,
-                        80,
-                        ApplicationProtocol.HTTP,
-                        null,
-                        1,
-                        ApplicationOptions.NONE))
+                .mapToObj(i -> Application.named("a" + i)
+                        .withDomains(domains)
+                        .withPort(80)
+                        .withWeight(1))
                 .toList();
         int fitting = codec.fitting(new Announcement(1, null, applications), false);
 

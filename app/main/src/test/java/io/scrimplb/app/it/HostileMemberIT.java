@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.routing.registry.HostileAnnouncements;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
@@ -110,16 +108,10 @@ class HostileMemberIT {
     }
 
     private static Application shop(String host, int listenPort, int applicationPort) {
-        return new Application(
-                "shop",
-                List.of(host),
-                List.of("/"),
-                listenPort,
-                applicationPort,
-                ApplicationProtocol.HTTP,
-                null,
-                100,
-                ApplicationOptions.NONE);
+        return Application.named("shop")
+                .withDomains(List.of(host))
+                .withListenPort(listenPort)
+                .withPort(applicationPort);
     }
 
     private static void announceAtRandom(Membership member, Random random) {

@@ -10,8 +10,6 @@ import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
@@ -57,18 +55,12 @@ class SavedBackendsTest {
 
     private static SavedBackend backend(Claims claims, int domains, @Nullable Instant lastSeen) {
         InetAddress address = InetAddress.getLoopbackAddress();
-        Application application = new Application(
-                "shop",
-                IntStream.range(0, domains)
+        Application application = Application.named("shop")
+                .withDomains(IntStream.range(0, domains)
                         .mapToObj(number -> "shop" + number + ".example.com")
-                        .toList(),
-                List.of("/"),
-                null,
-                3000,
-                ApplicationProtocol.HTTP,
-                "1.2",
-                100,
-                ApplicationOptions.NONE);
+                        .toList())
+                .withPort(3000)
+                .withVersion("1.2");
         return new SavedBackend(
                 new Member(
                         "0b6f7c9e-2c4d-4e57-9d77-111111111111",

@@ -22,7 +22,6 @@ import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.ProxyEngine;
@@ -175,20 +174,15 @@ final class AuthSite implements AutoCloseable {
 
     synchronized AuthSite announce(Claims claims, String name, String place, String settings, int port) {
         int slash = place.indexOf('/');
-        var options = new ApplicationOptions(null, null, null, ("{" + settings + "}").replace('\'', '"'));
+        var options = ApplicationOptions.NONE.withSettings(("{" + settings + "}").replace('\'', '"'));
         cluster.limited(
                 name + claims.tenant().length(),
                 claims,
-                new Application(
-                        name,
-                        List.of(place.substring(0, slash)),
-                        List.of(place.substring(slash)),
-                        null,
-                        port,
-                        ApplicationProtocol.HTTP,
-                        null,
-                        100,
-                        options));
+                Application.named(name)
+                        .withDomains(List.of(place.substring(0, slash)))
+                        .withPaths(List.of(place.substring(slash)))
+                        .withPort(port)
+                        .withOptions(options));
         return apply();
     }
 

@@ -8,8 +8,6 @@ import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.routing.local.server.HiddenHomes;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
@@ -239,7 +237,9 @@ public final class ApplicationChanges implements MembershipEvents {
         ApplicationFlag flag = added().get(name);
         if (flag == null) {
             Optional<Effects> reopening = canAskAbout(name)
-                    ? Optional.of(effects(ask(Inquiry.Question.REMOVING, onlyName(name))))
+                    ? Optional.of(effects(ask(
+                                    Inquiry.Question.REMOVING,
+                                    Application.named(name).closed(0))))
                             .filter(effects -> !effects.takesAway().isEmpty())
                     : Optional.empty();
             if (reopening.isEmpty()) {
@@ -268,22 +268,9 @@ public final class ApplicationChanges implements MembershipEvents {
                 .map(Membership::view)
                 .filter(view -> view.count(Role.LOAD_BALANCER) > 0)
                 .filter(view -> view.self().role() == Role.LOAD_BALANCER
-                        || ApplicationRules.broken(onlyName(name)).isEmpty())
+                        || ApplicationRules.broken(Application.named(name).closed(0))
+                                .isEmpty())
                 .isPresent();
-    }
-
-    private static Application onlyName(String name) {
-        return new Application(
-                        name,
-                        List.of(),
-                        List.of("/"),
-                        null,
-                        1,
-                        ApplicationProtocol.HTTP,
-                        null,
-                        0,
-                        ApplicationOptions.NONE)
-                .closed(0);
     }
 
     /**
@@ -294,7 +281,8 @@ public final class ApplicationChanges implements MembershipEvents {
     public synchronized List<String> remove(String name) throws RefusedException {
         ApplicationFlag flag = added().get(name);
         if (flag == null) {
-            return ask(Inquiry.Question.REOPENING, onlyName(name)).notes();
+            return ask(Inquiry.Question.REOPENING, Application.named(name).closed(0))
+                    .notes();
         }
         try {
             saved().set(name, Optional.empty());

@@ -335,7 +335,7 @@ final class OfferedApplications {
                     + (address.isPresent() ? ", so its last address is used" : "")
                     + "; correct address, or the name server");
         }
-        Optional<String> reserved = address.flatMap(LocalUpstream::reserved);
+        Optional<String> reserved = address.flatMap(LocalUpstream::addressRefusal);
         reserved.ifPresent(why -> problem.accept("its address " + why + "; correct address"));
         return address.isEmpty() || reserved.isPresent()
                 ? application.at(Application.NO_PORT, endpoint.at(null, null))

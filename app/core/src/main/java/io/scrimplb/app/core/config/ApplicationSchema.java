@@ -213,7 +213,8 @@ final class ApplicationSchema {
                                 hsts.need(HSTS_MAX_AGE).toSeconds(), hsts.need(HSTS_SUBDOMAINS)))
                         .orElse(null),
                 settings(values),
-                values.need(RolloutSchema.COMPATIBLE_WITH));
+                values.need(RolloutSchema.COMPATIBLE_WITH),
+                null);
     }
 
     /** The settings as they are announced. An application with files is compressed unless it says otherwise. */

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.announce.OwnAnnouncement;
 import io.scrimplb.membership.wire.ApplicationRules;
@@ -177,9 +176,9 @@ final class ErrorPagesTest {
                 "{\"error-pages\":{},\"filters\":{\"502\":\"" + filler + "\"}}",
                 "{\"error-pages\":{\"" + filler + "\":\"<\"}}",
                 "{\"filters\":{\"error-pages\":{\"502\":\"" + filler + "\"}}}")) {
-            ApplicationOptions options = new ApplicationOptions(null, null, null, settings);
-            assertThat(ApplicationRules.broken(new Application(
-                            "a", List.of(), List.of("/"), null, 80, ApplicationProtocol.HTTP, null, 100, options)))
+            ApplicationOptions options = ApplicationOptions.NONE.withSettings(settings);
+            assertThat(ApplicationRules.broken(
+                            Application.named("a").withPort(80).withOptions(options)))
                     .isPresent();
         }
         List<String> refusals = new ArrayList<>();

@@ -53,11 +53,11 @@ class TlsChecksTest {
                 + " \"hsts\": {\"max-age\": \"365d\", \"include-subdomains\": true}");
 
         assertThat(options)
-                .isEqualTo(new ApplicationOptions(
-                        new ApplicationOptions.BackendTls(
-                                TestCertificateAuthority.pem(AUTHORITY.certificate()), "inner.example.com", false),
-                        ApplicationOptions.ProxyProtocol.V2,
-                        new ApplicationOptions.Hsts(365L * 24 * 3600, true)));
+                .isEqualTo(ApplicationOptions.NONE
+                        .withBackendTls(new ApplicationOptions.BackendTls(
+                                TestCertificateAuthority.pem(AUTHORITY.certificate()), "inner.example.com", false))
+                        .withProxyProtocol(ApplicationOptions.ProxyProtocol.V2)
+                        .withHsts(new ApplicationOptions.Hsts(365L * 24 * 3600, true)));
         assertThat(application("\"protocol\": \"https\", \"backend-tls\": {\"ca\": \"" + ca + "\"}")
                         .load()
                         .config()

@@ -148,17 +148,12 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
             Claims tenant = entry.rights().unlimited() ? null : entry.rights();
             Branch branch = new Branch(List.of(Branch.nameOf(self)), 1, 0, Branch.State.STOPPED, tenant);
             for (ClosedPath.Place place : entry.places()) {
-                closed.add(new Application(
-                                entry.name(),
-                                place.domains(),
-                                place.paths(),
-                                place.listenPort(),
-                                Application.NO_PORT,
-                                place.protocol(),
-                                null,
-                                0,
-                                ApplicationOptions.NONE,
-                                branch)
+                closed.add(Application.named(entry.name())
+                        .withProtocol(place.protocol())
+                        .withDomains(place.domains())
+                        .withPaths(place.paths())
+                        .withListenPort(place.listenPort())
+                        .withBranch(branch)
                         .closed(closed.size()));
             }
         }
@@ -298,17 +293,19 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
             int port,
             Branch branch,
             ApplicationOptions.@Nullable Content content) {
-        return new Application(
-                application.name(),
-                routes.domains(),
-                routes.paths(),
-                application.protocol().takesWholePort() ? Integer.valueOf(application.port()) : application.askedPort(),
-                port,
-                application.protocol(),
-                version.text().isEmpty() ? null : version.text(),
-                Math.min(branch.weight(), MAX_PLAIN_WEIGHT),
-                options(application, version, content),
-                branch);
+        return Application.named(application.name())
+                .withProtocol(application.protocol())
+                .withDomains(routes.domains())
+                .withPaths(routes.paths())
+                .withListenPort(
+                        application.protocol().takesWholePort()
+                                ? Integer.valueOf(application.port())
+                                : application.askedPort())
+                .withPort(port)
+                .withVersion(version.text().isEmpty() ? null : version.text())
+                .withWeight(Math.min(branch.weight(), MAX_PLAIN_WEIGHT))
+                .withOptions(options(application, version, content))
+                .withBranch(branch);
     }
 
     private static ApplicationOptions options(

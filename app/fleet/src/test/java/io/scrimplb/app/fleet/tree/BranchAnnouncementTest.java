@@ -6,7 +6,6 @@ import io.scrimplb.app.core.certificates.TestCertificateAuthority;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
@@ -205,16 +204,11 @@ class BranchAnnouncementTest {
     }
 
     private static Application claimed(int patch, Branch branch) {
-        return new Application(
-                "shop",
-                List.of("shop.test"),
-                List.of("/"),
-                null,
-                3000 + patch,
-                ApplicationProtocol.HTTP,
-                "1.0." + patch,
-                1,
-                ApplicationOptions.NONE,
-                branch);
+        return Application.named("shop")
+                .withDomains(List.of("shop.test"))
+                .withPort(3000 + patch)
+                .withVersion("1.0." + patch)
+                .withWeight(1)
+                .withBranch(branch);
     }
 }

@@ -6,7 +6,6 @@ import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.PortRange;
@@ -97,15 +96,10 @@ final class SimulatedLevel {
     }
 
     static Application application(String name, @Nullable String version, @Nullable String settings) {
-        return new Application(
-                name,
-                List.of(name + ".example.com"),
-                List.of("/"),
-                null,
-                3000,
-                ApplicationProtocol.HTTP,
-                version,
-                100,
-                new ApplicationOptions(null, null, null, settings));
+        return Application.named(name)
+                .withDomains(List.of(name + ".example.com"))
+                .withPort(3000)
+                .withVersion(version)
+                .withOptions(ApplicationOptions.NONE.withSettings(settings));
     }
 }

@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import java.util.List;
@@ -104,16 +102,10 @@ class TreeOwnersTest {
     }
 
     private static Application below(String path, @Nullable Branch branch) {
-        return new Application(
-                "login",
-                List.of("shop.example.com"),
-                List.of(path),
-                null,
-                3000,
-                ApplicationProtocol.HTTP,
-                null,
-                100,
-                ApplicationOptions.NONE,
-                branch);
+        return Application.named("login")
+                .withDomains(List.of("shop.example.com"))
+                .withPaths(List.of(path))
+                .withPort(3000)
+                .withBranch(branch);
     }
 }

@@ -11,7 +11,6 @@ import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.monitoring.config.AccessLogConfig;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
@@ -124,16 +123,10 @@ class SampleFilesTest {
         assertThat(reading.problems()).isEmpty();
         assertThat(reading.applications())
                 .extracting(ApplicationDefinition::application)
-                .containsExactly(new Application(
-                        "app1",
-                        List.of("app1.example.com"),
-                        List.of("/"),
-                        443,
-                        7240,
-                        ApplicationProtocol.HTTP,
-                        null,
-                        100,
-                        ApplicationOptions.NONE));
+                .containsExactly(Application.named("app1")
+                        .withDomains(List.of("app1.example.com"))
+                        .withListenPort(443)
+                        .withPort(7240));
     }
 
     @ParameterizedTest
@@ -186,10 +179,7 @@ class SampleFilesTest {
                                         .withPort(8081)
                                         .withVersion("1.4.2")
                                         .withOptions(
-                                                new ApplicationOptions(
-                                                        null,
-                                                        null,
-                                                        null,
+                                                ApplicationOptions.NONE.withSettings(
                                                         "{\"balance\":\"p2c\",\"sticky\":false,\"health\":{\"path\":\"/healthz\",\"interval\":\"5s\",\"timeout\":\"2s\",\"up\":\"2\",\"down\":\"3\"}}"))));
     }
 

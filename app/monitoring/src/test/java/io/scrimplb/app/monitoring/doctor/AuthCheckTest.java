@@ -6,7 +6,6 @@ import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
@@ -71,9 +70,8 @@ final class AuthCheckTest {
 
     @Test
     void aBackendWarnsOfTheOpenPortOfItsProtectedApplication() {
-        var settings = new ApplicationOptions(null, null, null, "{\"filters\": [{\"auth\": {\"login\": \"sso\"}}]}");
-        var guarded = new Application(
-                "app", List.of(), List.of("/"), null, 3000, ApplicationProtocol.HTTP, null, 100, settings);
+        var settings = ApplicationOptions.NONE.withSettings("{\"filters\": [{\"auth\": {\"login\": \"sso\"}}]}");
+        var guarded = Application.named("app").withPort(3000).withOptions(settings);
 
         assertWarns(
                 AuthCheck.run(List.of(guarded, TestCluster.http("open")), port -> true), "app listens at port 3000");

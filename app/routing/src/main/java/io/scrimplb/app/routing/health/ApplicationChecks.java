@@ -61,7 +61,7 @@ public final class ApplicationChecks implements AutoCloseable {
         followed = applications;
         List<UpstreamSpec> checked = applications.entrySet().stream()
                 .filter(one -> !held.contains(one.getKey().name()))
-                .flatMap(one -> LocalUpstream.upstream(one.getKey(), one.getValue()).stream())
+                .flatMap(one -> LocalUpstream.of(one.getKey(), one.getValue()).stream())
                 .filter(upstream -> upstream.health().check().isPresent())
                 .map(ApplicationChecks::oftener)
                 .toList();
@@ -97,7 +97,7 @@ public final class ApplicationChecks implements AutoCloseable {
      */
     public synchronized CompletableFuture<CheckResult> checkOnce(
             Application application, InetSocketAddress address, boolean strict) {
-        UpstreamSpec upstream = LocalUpstream.upstream(application, address).orElse(null);
+        UpstreamSpec upstream = LocalUpstream.of(application, address).orElse(null);
         if (upstream == null || closed) {
             return CompletableFuture.completedFuture(new CheckResult(CheckResult.Kind.FAILED, "it cannot be checked"));
         }

@@ -4,21 +4,21 @@ import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import java.time.Duration;
 
 /**
- * An announced application and how long it holds.
+ * An endpoint that was announced through the admin API, and how long the announcement holds.
  *
  * @param length what was asked for
  * @param version grows with each renewal, and so does that of the same endpoint on another load balancer
  * @param by name of the caller who announced it last
  * @param endNanos when it ends, by {@link System#nanoTime} of this process
  */
-record Lease(LeasedEndpoint application, Duration length, long version, String by, long endNanos) {
+record Lease(LeasedEndpoint endpoint, Duration length, long version, String by, long endNanos) {
     String id() {
-        return application.id();
+        return endpoint.id();
     }
 
     /** The same lease as if it had just been renewed. */
     Lease withFullTime(long now) {
-        return new Lease(application, length, version, by, now + length.toNanos());
+        return new Lease(endpoint, length, version, by, now + length.toNanos());
     }
 
     /** Time left; negative if it is over. */

@@ -80,7 +80,7 @@ final class LeaseCodec {
     }
 
     private void write(Lease lease, UnaryOperator<InetAddress> reached, long now, ObjectNode json) {
-        LeasedEndpoint known = lease.application();
+        LeasedEndpoint known = lease.endpoint();
         json.put("id", lease.id())
                 .put("version", lease.version())
                 .put("length-ms", lease.length().toMillis())

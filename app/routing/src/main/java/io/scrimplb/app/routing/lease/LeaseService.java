@@ -112,13 +112,13 @@ public final class LeaseService implements Feature {
         file.flatMap(content -> codec.read(content.text(), System.nanoTime())).ifPresent(known -> {
             known.leases().stream()
                     .filter(lease -> file.get().withTokens()
-                            || lease.application().facts().claims().unlimited())
+                            || lease.endpoint().facts().claims().unlimited())
                     .forEach(table::merge);
             known.ended().forEach((id, version) -> table.mergeEnd(id, version, System.nanoTime()));
         });
         opened = true;
         planExpiry();
-        return table.leases().stream().map(Lease::application).toList();
+        return table.leases().stream().map(Lease::endpoint).toList();
     }
 
     /** The applications of the earlier run, to be served from the start. Call it once, after {@link #start}. */
@@ -163,7 +163,7 @@ public final class LeaseService implements Feature {
                                     + " or raise limits.memory of the load balancer",
                             true));
             changed();
-            boolean known = before != null && before.application().equals(wanted);
+            boolean known = before != null && before.endpoint().equals(wanted);
             CompletableFuture<Optional<String>> written = writer.stored();
             CompletableFuture<Replication> replicated = sharing.replicate(
                     LeaseMessage.leases(List.of(lease)), written, known && written.isDone() ? CHECK_AGAIN : STORE_WAIT);
@@ -180,7 +180,7 @@ public final class LeaseService implements Feature {
             }
             LeasedEndpoint wanted = leased(request);
             Lease before = table.find(wanted.id());
-            return before != null && before.application().application().equals(wanted.application())
+            return before != null && before.endpoint().application().equals(wanted.application())
                     ? effects
                     : control.ask(registry -> registry.effectsOf(wanted));
         });
@@ -239,7 +239,7 @@ public final class LeaseService implements Feature {
         return onWorker(() -> {
             List<String> ids = new ArrayList<>();
             for (Lease lease : table.leases()) {
-                LeasedEndpoint known = lease.application();
+                LeasedEndpoint known = lease.endpoint();
                 if (ApplicationVersion.isNamedBy(
                                 application,
                                 known.application().name(),
@@ -271,7 +271,7 @@ public final class LeaseService implements Feature {
     public CompletableFuture<List<LeaseView>> list(Claims claims) {
         return onWorker(() -> {
             List<Lease> own = table.leases().stream()
-                    .filter(lease -> lease.application().belongsTo(claims))
+                    .filter(lease -> lease.endpoint().belongsTo(claims))
                     .toList();
             return CompletableFuture.completedFuture(views.of(own, control.status(), System.nanoTime()));
         });

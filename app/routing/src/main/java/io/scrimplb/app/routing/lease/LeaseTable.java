@@ -109,7 +109,7 @@ final class LeaseTable {
     Optional<Lease> renew(LeasedEndpoint application, Duration length, String by, long now) {
         String id = application.id();
         Lease known = leases.get(id);
-        if ((known == null || !known.application().equals(application)) && !hasRoom(application)) {
+        if ((known == null || !known.endpoint().equals(application)) && !hasRoom(application)) {
             return Optional.empty();
         }
         Lease lease = new Lease(application, length, nextVersion(id), by, now + length.toNanos());
@@ -129,7 +129,7 @@ final class LeaseTable {
             if (lease.id().equals(wanted.id())) {
                 continue;
             }
-            Claims rights = lease.application().facts().claims();
+            Claims rights = lease.endpoint().facts().claims();
             int length = chars.getOrDefault(lease.id(), 0);
             allChars += length;
             charsOfTokens += rights.unlimited() ? 0 : length;
@@ -185,7 +185,7 @@ final class LeaseTable {
         Lease known = leases.get(other.id());
         Ended over = ended.get(other.id());
         if ((over != null && over.version() >= other.version())
-                || !admitted.test(other.application().facts())) {
+                || !admitted.test(other.endpoint().facts())) {
             return;
         }
         if (known == null ? leases.size() < 2 * MAX_LEASES : other.version() > known.version()) {
@@ -194,7 +194,7 @@ final class LeaseTable {
             // A message takes time, so of two ends of the same lease the earlier one is right.
             leases.put(
                     other.id(),
-                    new Lease(known.application(), known.length(), known.version(), known.by(), other.endNanos()));
+                    new Lease(known.endpoint(), known.length(), known.version(), known.by(), other.endNanos()));
         }
     }
 
@@ -211,7 +211,7 @@ final class LeaseTable {
     void admitOnly(Predicate<MemberFacts> check, long now) {
         admitted = check;
         List.copyOf(leases.values()).stream()
-                .filter(lease -> !check.test(lease.application().facts()))
+                .filter(lease -> !check.test(lease.endpoint().facts()))
                 .forEach(lease -> close(lease.id(), lease.version(), now));
     }
 
@@ -238,12 +238,12 @@ final class LeaseTable {
     private void put(Lease lease) {
         ended.remove(lease.id());
         Lease before = leases.put(lease.id(), lease);
-        if (before == null || !before.application().equals(lease.application())) {
-            chars.put(lease.id(), size.applyAsInt(lease.application()));
-            changes.leased(lease.application());
+        if (before == null || !before.endpoint().equals(lease.endpoint())) {
+            chars.put(lease.id(), size.applyAsInt(lease.endpoint()));
+            changes.leased(lease.endpoint());
         }
         if (before == null
-                || !before.application().equals(lease.application())
+                || !before.endpoint().equals(lease.endpoint())
                 || !before.length().equals(lease.length())) {
             changes.unsaved();
         }

@@ -63,7 +63,7 @@ final class LeaseViews {
     private LeaseView of(
             Lease lease, LastCheck check, Optional<LeaseStatus> registered, Map<String, RolloutPlan> plans, long now) {
         RolloutPlan plan = registered.map(one -> plans.get(one.application())).orElse(RolloutPlan.NONE);
-        LeasedEndpoint known = lease.application();
+        LeasedEndpoint known = lease.endpoint();
         Long reported = elsewhere.get(lease.id());
         long seen = check.passedNanos().orElse(reported == null ? 0 : reported);
         boolean never = reported == null && check.passedNanos().isEmpty();

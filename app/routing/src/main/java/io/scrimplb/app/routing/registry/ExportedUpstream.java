@@ -11,7 +11,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An application as a load balancer serves it, with what its parents in a tree have to know.
+ * An upstream of this load balancer, with what its parents in a tree have to know about it.
  *
  * @param port where its clients reach it here
  * @param askedPort the port that it asked for; null if it takes the default of each load balancer

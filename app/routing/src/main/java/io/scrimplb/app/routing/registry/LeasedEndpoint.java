@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * An application that was announced through the admin API, without a backend process. It has one endpoint. Its rights are
+ * One endpoint of an application that was announced through the admin API, without a backend process. Its rights are
  * those of the token that announced it, like those of a member with a join token.
  *
  * @param id the same on all load balancers; see {@link #id}

@@ -18,14 +18,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/** What a load balancer will make of an application that this backend announces, so that the backend can check it in the same way. */
+/** Derives the upstream that a load balancer will build for an application of this backend, so that the backend can check it in the same way. */
 public final class LocalUpstream {
     private static final int HTTPS_PORT = 443;
 
     private LocalUpstream() {}
 
-    /** Why no application can have an address, as in "its address ..."; empty if one can. */
-    public static Optional<String> reserved(InetAddress host) {
+    /** Returns why load balancers refuse an address, as the end of the sentence "its address ..."; empty if it is not reserved. */
+    public static Optional<String> addressRefusal(InetAddress host) {
         return TunnelAddress.is(host)
                 ? Optional.of("is " + host.getHostAddress() + ", which stands for the tunnel of another backend")
                 : EndpointAddressRules.reserved(host);
@@ -37,7 +37,7 @@ public final class LocalUpstream {
      *
      * @return empty if the application's certificate authorities cannot be read
      */
-    public static Optional<UpstreamSpec> upstream(Application application, InetSocketAddress address) {
+    public static Optional<UpstreamSpec> of(Application application, InetSocketAddress address) {
         String own = application.options().settings();
         // The load balancers report invalid settings.
         ApplicationSettings settings = own == null

@@ -20,6 +20,7 @@ import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
@@ -276,7 +277,7 @@ class ControlLoopTest {
         start(this::record, Duration.ZERO, Duration.ofSeconds(5));
         loop.viewChanged(view(backend(1)));
         loop.announced(backend(1), announcement(1, http("blog")), FACTS);
-        loop.announced(backend(1), new Announcement(2, null, List.of(http("blog")), true), FACTS);
+        loop.announced(backend(1), new Announcement(2, null, List.of(http("blog")), true, TunnelMode.OFF), FACTS);
         loop.viewChanged(view());
 
         loop.change(registry -> {

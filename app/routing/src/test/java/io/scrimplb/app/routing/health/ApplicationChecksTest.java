@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -77,15 +76,9 @@ final class ApplicationChecksTest {
     }
 
     private static Application application(int port, String path, String settings) {
-        return new Application(
-                "blog",
-                List.of(),
-                List.of(path),
-                null,
-                port,
-                ApplicationProtocol.HTTP,
-                null,
-                100,
-                new ApplicationOptions(null, null, null, settings));
+        return Application.named("blog")
+                .withPaths(List.of(path))
+                .withPort(port)
+                .withOptions(ApplicationOptions.NONE.withSettings(settings));
     }
 }

@@ -25,8 +25,6 @@ import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.PortRange;
@@ -134,16 +132,10 @@ class LeaseServiceTest {
     }
 
     private static LeaseRequest request(int port, Claims claims, String domain, String version) {
-        Application application = new Application(
-                "blog",
-                List.of(domain),
-                List.of("/"),
-                null,
-                port,
-                ApplicationProtocol.HTTP,
-                version,
-                100,
-                ApplicationOptions.NONE);
+        Application application = Application.named("blog")
+                .withDomains(List.of(domain))
+                .withPort(port)
+                .withVersion(version);
         return new LeaseRequest(application, HERE, HERE, claims, CredentialRef.NONE, "alice", Duration.ofMinutes(1));
     }
 

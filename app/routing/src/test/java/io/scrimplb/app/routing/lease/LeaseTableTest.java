@@ -84,7 +84,7 @@ class LeaseTableTest {
                 .filter(lease -> lease.id().startsWith("short@"))
                 .findFirst()
                 .orElseThrow()
-                .application();
+                .endpoint();
         LeasedEndpoint grown = new LeasedEndpoint(
                 known.id(),
                 known.address(),

@@ -10,8 +10,6 @@ import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import java.net.InetAddress;
@@ -71,16 +69,7 @@ final class SimulatedBalancers {
         return new LeasedEndpoint(
                 LeasedEndpoint.id(name, at, 8081, Claims.UNLIMITED),
                 at,
-                new Application(
-                        name,
-                        List.of(name + ".test"),
-                        List.of("/"),
-                        null,
-                        8081,
-                        ApplicationProtocol.HTTP,
-                        null,
-                        100,
-                        ApplicationOptions.NONE),
+                Application.named(name).withDomains(List.of(name + ".test")).withPort(8081),
                 new MemberFacts(Claims.UNLIMITED, Optional.of(at)));
     }
 

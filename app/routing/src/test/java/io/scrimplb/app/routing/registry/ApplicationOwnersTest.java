@@ -10,8 +10,6 @@ import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfigReader;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.PortRange;
@@ -43,16 +41,10 @@ class ApplicationOwnersTest {
     }
 
     private static Application blog(String version, String host) {
-        return new Application(
-                "blog",
-                List.of(host),
-                List.of("/"),
-                null,
-                3000,
-                ApplicationProtocol.HTTP,
-                version,
-                100,
-                ApplicationOptions.NONE);
+        return Application.named("blog")
+                .withDomains(List.of(host))
+                .withPort(3000)
+                .withVersion(version);
     }
 
     private boolean getsPassword(String host) {

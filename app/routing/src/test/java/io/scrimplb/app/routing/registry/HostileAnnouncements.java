@@ -1,8 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -30,21 +28,16 @@ public final class HostileAnnouncements {
         int paths = 1 + random.nextInt(32);
         int names = 1 + random.nextInt(random.nextBoolean() ? 10 : 100_000);
         return IntStream.range(0, count)
-                .mapToObj(i -> new Application(
-                        i == 0 ? "shop" : "a" + i + "-" + random.nextInt(names),
-                        IntStream.range(0, domains)
+                .mapToObj(i -> Application.named(i == 0 ? "shop" : "a" + i + "-" + random.nextInt(names))
+                        .withDomains(IntStream.range(0, domains)
                                 .mapToObj(d -> d == 0 ? "shop.example.com" : domain(random, names))
                                 .distinct()
-                                .toList(),
-                        IntStream.range(0, paths)
+                                .toList())
+                        .withPaths(IntStream.range(0, paths)
                                 .mapToObj(p -> "/" + "x".repeat(p))
-                                .toList(),
-                        null,
-                        3000,
-                        ApplicationProtocol.HTTP,
-                        null,
-                        1 + random.nextInt(1000),
-                        ApplicationOptions.NONE));
+                                .toList())
+                        .withPort(3000)
+                        .withWeight(1 + random.nextInt(1000)));
     }
 
     private static String domain(Random random, int names) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfigReader;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -142,16 +141,13 @@ class IncrementalRegistryTest {
 
     private Application application(String name) {
         boolean tcp = random.nextInt(10) == 0;
-        return new Application(
-                name,
-                tcp ? List.of() : List.of(any(DOMAINS)),
-                List.of(tcp ? "/" : any(List.of("/", "/a"))),
-                tcp || random.nextInt(10) == 0 ? 8001 : null,
-                3000,
-                tcp ? ApplicationProtocol.TCP : ApplicationProtocol.HTTP,
-                random.nextInt(3) == 0 ? random.nextInt(3) + ".0.0" : null,
-                100,
-                ApplicationOptions.NONE);
+        return Application.named(name)
+                .withProtocol(tcp ? ApplicationProtocol.TCP : ApplicationProtocol.HTTP)
+                .withDomains(tcp ? List.of() : List.of(any(DOMAINS)))
+                .withPaths(List.of(tcp ? "/" : any(List.of("/", "/a"))))
+                .withListenPort(tcp || random.nextInt(10) == 0 ? 8001 : null)
+                .withPort(3000)
+                .withVersion(random.nextInt(3) == 0 ? random.nextInt(3) + ".0.0" : null);
     }
 
     private Consumer<TestCluster> changeOfOperators() {

@@ -184,15 +184,14 @@ final class RecordedCluster {
     }
 
     private static Application application(Definition definition) {
-        return new Application(
-                definition.name(),
-                definition.domains(),
-                List.of(definition.path()),
-                definition.listenPort(),
-                3000,
-                ApplicationProtocol.valueOf(definition.protocol().toUpperCase(Locale.ROOT)),
-                definition.version(),
-                definition.weight(),
-                new ApplicationOptions(null, null, null, definition.settings()));
+        return Application.named(definition.name())
+                .withProtocol(ApplicationProtocol.valueOf(definition.protocol().toUpperCase(Locale.ROOT)))
+                .withDomains(definition.domains())
+                .withPaths(List.of(definition.path()))
+                .withListenPort(definition.listenPort())
+                .withPort(3000)
+                .withVersion(definition.version())
+                .withWeight(definition.weight())
+                .withOptions(ApplicationOptions.NONE.withSettings(definition.settings()));
     }
 }

@@ -46,8 +46,13 @@ final class RegistryApplicationSettingsTest {
     private static Application app(
             String name, ApplicationProtocol protocol, String domain, String path, @Nullable String settings) {
         ApplicationOptions options =
-                new ApplicationOptions(null, null, null, settings == null ? null : settings.replace('\'', '"'));
-        return new Application(name, List.of(domain), List.of(path), null, 3000, protocol, null, 100, options);
+                ApplicationOptions.NONE.withSettings(settings == null ? null : settings.replace('\'', '"'));
+        return Application.named(name)
+                .withProtocol(protocol)
+                .withDomains(List.of(domain))
+                .withPaths(List.of(path))
+                .withPort(3000)
+                .withOptions(options);
     }
 
     private TestCluster encrypted(Integer... plainPorts) {

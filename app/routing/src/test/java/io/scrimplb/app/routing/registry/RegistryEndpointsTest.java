@@ -32,8 +32,12 @@ final class RegistryEndpointsTest {
     }
 
     private static Application version(int port, String version, String... domains) {
-        return new Application(
-                "blog", List.of(domains), List.of("/"), null, port, BLOG.protocol(), version, 100, BLOG.options());
+        return Application.named("blog")
+                .withProtocol(BLOG.protocol())
+                .withDomains(List.of(domains))
+                .withPort(port)
+                .withVersion(version)
+                .withOptions(BLOG.options());
     }
 
     private static Application[] ports(Application application, int count) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import java.time.Duration;
@@ -32,9 +31,12 @@ final class RegistryFiltersTest {
     }
 
     private static Application vault(String settings, @Nullable String version, String... domains) {
-        var options = new ApplicationOptions(null, null, null, settings.replace('\'', '"'));
-        return new Application(
-                "vault", List.of(domains), List.of("/"), null, 3000, ApplicationProtocol.HTTP, version, 100, options);
+        var options = ApplicationOptions.NONE.withSettings(settings.replace('\'', '"'));
+        return Application.named("vault")
+                .withDomains(List.of(domains))
+                .withPort(3000)
+                .withVersion(version)
+                .withOptions(options);
     }
 
     /** The backends that get requests, and the filters in force. */

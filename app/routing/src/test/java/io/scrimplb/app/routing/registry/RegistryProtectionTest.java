@@ -47,8 +47,13 @@ class RegistryProtectionTest {
 
     private static Application application(
             String name, ApplicationProtocol protocol, String domain, String path, @Nullable String settings) {
-        var options = new ApplicationOptions(null, null, null, settings);
-        return new Application(name, List.of(domain), List.of(path), null, 3000, protocol, null, 100, options);
+        var options = ApplicationOptions.NONE.withSettings(settings);
+        return Application.named(name)
+                .withProtocol(protocol)
+                .withDomains(List.of(domain))
+                .withPaths(List.of(path))
+                .withPort(3000)
+                .withOptions(options);
     }
 
     /** What is missing was removed on purpose. */
@@ -279,17 +284,13 @@ class RegistryProtectionTest {
     }
 
     private static Application admin(String domain, @Nullable String settings, int port, @Nullable String version) {
-        var options = new ApplicationOptions(null, null, null, settings);
-        return new Application(
-                "admin",
-                List.of(domain),
-                List.of("/admin"),
-                null,
-                port,
-                ApplicationProtocol.HTTP,
-                version,
-                100,
-                options);
+        var options = ApplicationOptions.NONE.withSettings(settings);
+        return Application.named("admin")
+                .withDomains(List.of(domain))
+                .withPaths(List.of("/admin"))
+                .withPort(port)
+                .withVersion(version)
+                .withOptions(options);
     }
 
     @ParameterizedTest
@@ -706,16 +707,10 @@ class RegistryProtectionTest {
 
     @Test
     void anUnknownDomainTakesNothingFromTheKnownDomainsOfItsDefinition() {
-        Application broken = new Application(
-                        "admin",
-                        List.of(Application.UNKNOWN_DOMAIN, "b.test"),
-                        List.of("/", "/admin"),
-                        null,
-                        3000,
-                        ApplicationProtocol.HTTP,
-                        null,
-                        100,
-                        ApplicationOptions.NONE)
+        Application broken = Application.named("admin")
+                .withDomains(List.of(Application.UNKNOWN_DOMAIN, "b.test"))
+                .withPaths(List.of("/", "/admin"))
+                .withPort(3000)
                 .closed(0);
         String[] closed = {CLOSED_ROUTE, "8080 b.test / scrimp:closed", "8080 b.test /admin scrimp:closed"};
         cluster.limited("tenant", token("*.test"), SITE, broken);

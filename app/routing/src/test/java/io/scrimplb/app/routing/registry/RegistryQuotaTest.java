@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
@@ -138,17 +137,12 @@ class RegistryQuotaTest {
     }
 
     private static Application version(String name, int patch) {
-        return new Application(
-                name,
-                List.of(name + ".example.com"),
-                List.of("/"),
-                null,
-                3000 + patch,
-                ApplicationProtocol.HTTP,
-                "1.0." + patch,
-                1,
-                ApplicationOptions.NONE,
-                new Branch(List.of("child"), 1, 1, Branch.State.FIT));
+        return Application.named(name)
+                .withDomains(List.of(name + ".example.com"))
+                .withPort(3000 + patch)
+                .withVersion("1.0." + patch)
+                .withWeight(1)
+                .withBranch(new Branch(List.of("child"), 1, 1, Branch.State.FIT));
     }
 
     @Test

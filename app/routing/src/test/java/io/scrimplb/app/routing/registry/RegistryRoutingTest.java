@@ -245,16 +245,7 @@ class RegistryRoutingTest {
                 application("secure", ApplicationProtocol.TLS, 443, List.of("/")),
                 http("good", "a.example.com", "bad domain\n", "x..y"),
                 http("evil name", "e.example.com"),
-                new Application(
-                        "odd",
-                        List.of(),
-                        List.of("/"),
-                        8083,
-                        3000,
-                        ApplicationProtocol.HTTP,
-                        null,
-                        100,
-                        balancedBy("fairest")));
+                Application.named("odd").withListenPort(8083).withPort(3000).withOptions(balancedBy("fairest")));
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / good", "8083 * / odd");
         assertThat(cluster.problems())
                 .hasSize(5)
@@ -267,7 +258,7 @@ class RegistryRoutingTest {
     }
 
     private static ApplicationOptions balancedBy(String policy) {
-        return new ApplicationOptions(null, null, null, "{\"balance\":\"" + policy + "\"}");
+        return ApplicationOptions.NONE.withSettings("{\"balance\":\"" + policy + "\"}");
     }
 
     @Test
@@ -346,18 +337,7 @@ class RegistryRoutingTest {
     void theBalancePolicyOfTheFirstBackendHoldsForAllAndTheOtherOneIsTold() {
         cluster.backend("web1", http("blog"));
         assertThat(cluster.registry.spec().upstreams().get(0).policy()).isEqualTo(BalancePolicy.P2C);
-        cluster.backend(
-                "web2",
-                new Application(
-                        "blog",
-                        List.of(),
-                        List.of("/"),
-                        null,
-                        3000,
-                        ApplicationProtocol.HTTP,
-                        null,
-                        100,
-                        balancedBy("round-robin")));
+        cluster.backend("web2", Application.named("blog").withPort(3000).withOptions(balancedBy("round-robin")));
         assertThat(cluster.registry.spec().upstreams().get(0).policy()).isEqualTo(BalancePolicy.P2C);
         assertThat(cluster.problems())
                 .singleElement()

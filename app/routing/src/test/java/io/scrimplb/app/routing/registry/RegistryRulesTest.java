@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.proxy.spec.FilterSpec;
@@ -32,16 +31,11 @@ class RegistryRulesTest {
     }
 
     private static Application blog(int port, String entries) {
-        return new Application(
-                "blog",
-                List.of("blog.test"),
-                List.of("/", "/sub/"),
-                null,
-                port,
-                ApplicationProtocol.HTTP,
-                null,
-                100,
-                new ApplicationOptions(null, null, null, filters(entries)));
+        return Application.named("blog")
+                .withDomains(List.of("blog.test"))
+                .withPaths(List.of("/", "/sub/"))
+                .withPort(port)
+                .withOptions(ApplicationOptions.NONE.withSettings(filters(entries)));
     }
 
     private UpstreamSpec upstream() {

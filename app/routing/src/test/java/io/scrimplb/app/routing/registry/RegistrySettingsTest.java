@@ -35,16 +35,15 @@ final class RegistrySettingsTest {
 
     private static Application shop(ApplicationProtocol protocol, String settings) {
         Application plain = application("shop", protocol, 8443, List.of("/"), "*.shop.test", "shop.test");
-        return new Application(
-                plain.name(),
-                plain.domains(),
-                plain.paths(),
-                plain.listenPort(),
-                plain.applicationPort(),
-                plain.protocol(),
-                plain.version(),
-                plain.weight(),
-                new ApplicationOptions(null, null, null, settings));
+        return Application.named(plain.name())
+                .withProtocol(plain.protocol())
+                .withDomains(plain.domains())
+                .withPaths(plain.paths())
+                .withListenPort(plain.listenPort())
+                .withPort(plain.applicationPort())
+                .withVersion(plain.version())
+                .withWeight(plain.weight())
+                .withOptions(ApplicationOptions.NONE.withSettings(settings));
     }
 
     private UpstreamSpec upstream() {

@@ -113,20 +113,19 @@ class RegistryTlsTest {
     }
 
     private static Application with(Application plain, ApplicationProtocol protocol, ApplicationOptions options) {
-        return new Application(
-                plain.name(),
-                plain.domains(),
-                plain.paths(),
-                plain.listenPort(),
-                plain.applicationPort(),
-                protocol,
-                plain.version(),
-                plain.weight(),
-                options);
+        return Application.named(plain.name())
+                .withProtocol(protocol)
+                .withDomains(plain.domains())
+                .withPaths(plain.paths())
+                .withListenPort(plain.listenPort())
+                .withPort(plain.applicationPort())
+                .withVersion(plain.version())
+                .withWeight(plain.weight())
+                .withOptions(options);
     }
 
     private static Application https(String name, BackendTls tls, String... domains) {
-        return with(http(name, domains), ApplicationProtocol.HTTPS, new ApplicationOptions(tls, null, null));
+        return with(http(name, domains), ApplicationProtocol.HTTPS, ApplicationOptions.NONE.withBackendTls(tls));
     }
 
     @Test
@@ -325,11 +324,11 @@ class RegistryTlsTest {
                 with(
                         http("old", "o.test"),
                         ApplicationProtocol.HTTP,
-                        new ApplicationOptions(null, ApplicationOptions.ProxyProtocol.V1, null)),
+                        ApplicationOptions.NONE.withProxyProtocol(ApplicationOptions.ProxyProtocol.V1)),
                 with(
                         tcp("db", 8500),
                         ApplicationProtocol.TCP,
-                        new ApplicationOptions(null, ApplicationOptions.ProxyProtocol.V2, null)));
+                        ApplicationOptions.NONE.withProxyProtocol(ApplicationOptions.ProxyProtocol.V2)));
         assertThat(upstream("grpc").connection()).isEqualTo(ConnectionSpec.of(EndpointProtocol.H2C));
         assertThat(upstream("old").connection())
                 .isEqualTo(new ConnectionSpec(EndpointProtocol.HTTP, EndpointTlsSpec.DEFAULT, ProxyProtocol.V1));
@@ -381,14 +380,15 @@ class RegistryTlsTest {
                 Application.named("b")
                         .withProtocol(ApplicationProtocol.HTTPS)
                         .withDomains(List.of("b.test"))
-                        .withOptions(new ApplicationOptions(new BackendTls(null, "static.test", false), null, null)),
+                        .withOptions(
+                                ApplicationOptions.NONE.withBackendTls(new BackendTls(null, "static.test", false))),
                 List.of(new InetSocketAddress("192.0.2.7", 443)))));
         assertThat(upstream("b").connection().tls().serverName()).contains("static.test");
     }
 
     @Test
     void hstsIncludesSubdomainsOnlyIfTheMemberMayClaimThem() {
-        ApplicationOptions hsts = new ApplicationOptions(null, null, new Hsts(3600, true));
+        ApplicationOptions hsts = ApplicationOptions.NONE.withHsts(new Hsts(3600, true));
         cluster.limited(
                 "web",
                 new Claims(List.of("example.com"), List.of(PortRange.of(8080))),
@@ -405,7 +405,7 @@ class RegistryTlsTest {
 
     @Test
     void hstsNeverIncludesSubdomainsOfAnyHost() {
-        ApplicationOptions hsts = new ApplicationOptions(null, null, new Hsts(3600, true));
+        ApplicationOptions hsts = ApplicationOptions.NONE.withHsts(new Hsts(3600, true));
         cluster.backend("web", with(http("blog"), ApplicationProtocol.HTTP, hsts));
         assertThat(upstream("blog").filters()).containsExactly(new HstsSpec(Duration.ofHours(1), false));
         assertThat(cluster.problems()).singleElement().asString().contains("include-subdomains");
@@ -416,7 +416,7 @@ class RegistryTlsTest {
 
     @Test
     void hstsDependsOnAllHostsOfTheApplication() {
-        ApplicationOptions hsts = new ApplicationOptions(null, null, new Hsts(3600, true));
+        ApplicationOptions hsts = ApplicationOptions.NONE.withHsts(new Hsts(3600, true));
         Claims limits = new Claims(List.of("*.example.org", "example.com"), List.of(PortRange.of(8080)));
         cluster.limited("web", limits, with(http("shop", "a.example.org"), ApplicationProtocol.HTTP, hsts));
         assertThat(upstream("shop").filters()).containsExactly(new HstsSpec(Duration.ofHours(1), true));

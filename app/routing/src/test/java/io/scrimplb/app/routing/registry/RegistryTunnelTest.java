@@ -26,16 +26,11 @@ final class RegistryTunnelTest {
     private final TestCluster cluster = new TestCluster();
 
     private static Application database(@Nullable String settings) {
-        return new Application(
-                "db",
-                List.of(),
-                List.of("/"),
-                8500,
-                5432,
-                ApplicationProtocol.TCP,
-                null,
-                100,
-                new ApplicationOptions(null, null, null, settings));
+        return Application.named("db")
+                .withProtocol(ApplicationProtocol.TCP)
+                .withListenPort(8500)
+                .withPort(5432)
+                .withOptions(ApplicationOptions.NONE.withSettings(settings));
     }
 
     private void throughTunnel(Application... applications) {

@@ -7,7 +7,6 @@ import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -152,16 +151,11 @@ class RegistryVersionsTest {
     }
 
     private static Application nextCatalog() {
-        return new Application(
-                "catalog",
-                List.of("shop.test"),
-                List.of("/search"),
-                null,
-                3000,
-                ApplicationProtocol.HTTP,
-                "3.0.0",
-                100,
-                ApplicationOptions.NONE);
+        return Application.named("catalog")
+                .withDomains(List.of("shop.test"))
+                .withPaths(List.of("/search"))
+                .withPort(3000)
+                .withVersion("3.0.0");
     }
 
     @Test
@@ -223,15 +217,11 @@ class RegistryVersionsTest {
     }
 
     private static Application catalog(String version, String settings, String... compatibleWith) {
-        return new Application(
-                "catalog",
-                List.of("catalog.test"),
-                List.of("/"),
-                null,
-                3000,
-                ApplicationProtocol.HTTP,
-                version,
-                100,
-                new ApplicationOptions(null, null, null, settings, List.of(compatibleWith)));
+        return Application.named("catalog")
+                .withDomains(List.of("catalog.test"))
+                .withPort(3000)
+                .withVersion(version)
+                .withOptions(
+                        ApplicationOptions.NONE.withSettings(settings).withCompatibleWith(List.of(compatibleWith)));
     }
 }

@@ -9,7 +9,6 @@ import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfigReader;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
@@ -17,6 +16,7 @@ import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
@@ -222,7 +222,7 @@ public final class TestCluster {
     /** A backend announces that it is about to leave. */
     void goodbye(String name, Application... applications) {
         long revision = revisions.merge(name, 1L, Long::sum);
-        announce(name, Claims.UNLIMITED, new Announcement(revision, null, List.of(applications), true));
+        announce(name, Claims.UNLIMITED, new Announcement(revision, null, List.of(applications), true, TunnelMode.OFF));
     }
 
     /** A backend after a restart: another id at the same address. */
@@ -336,16 +336,7 @@ public final class TestCluster {
 
     /** An application on a given port of its host. */
     public static Application reachedAt(int applicationPort, String name) {
-        return new Application(
-                name,
-                List.of(name + ".test"),
-                List.of("/"),
-                null,
-                applicationPort,
-                ApplicationProtocol.HTTP,
-                null,
-                100,
-                ApplicationOptions.NONE);
+        return Application.named(name).withDomains(List.of(name + ".test")).withPort(applicationPort);
     }
 
     public static Application tcp(String name, @Nullable Integer port) {
@@ -358,7 +349,12 @@ public final class TestCluster {
 
     public static Application application(
             String name, ApplicationProtocol protocol, @Nullable Integer port, List<String> paths, String... domains) {
-        return new Application(name, List.of(domains), paths, port, 3000, protocol, null, 100, ApplicationOptions.NONE);
+        return Application.named(name)
+                .withProtocol(protocol)
+                .withDomains(List.of(domains))
+                .withPaths(paths)
+                .withListenPort(port)
+                .withPort(3000);
     }
 
     /** All routes as {@code listener host path upstream}, with the names that the members have announced. */

@@ -20,8 +20,6 @@ import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -103,16 +101,7 @@ final class RolloutServiceTest {
     }
 
     private static Application catalog(String version) {
-        return new Application(
-                "catalog",
-                List.of(),
-                List.of("/"),
-                null,
-                3000,
-                ApplicationProtocol.HTTP,
-                version,
-                100,
-                ApplicationOptions.NONE);
+        return Application.named("catalog").withPort(3000).withVersion(version);
     }
 
     @AfterEach

@@ -18,13 +18,12 @@ import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.app.routing.rollout.VersionSample;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.SplitSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
@@ -119,17 +118,11 @@ final class SimulatedSite {
         }
 
         private Announcement announcement() {
-            Application application = new Application(
-                    APP,
-                    List.of("catalog.test"),
-                    List.of("/"),
-                    null,
-                    3000,
-                    ApplicationProtocol.HTTP,
-                    version,
-                    100,
-                    ApplicationOptions.NONE);
-            return new Announcement(leaving ? 2 : 1, null, List.of(application), leaving);
+            Application application = Application.named(APP)
+                    .withDomains(List.of("catalog.test"))
+                    .withPort(3000)
+                    .withVersion(version);
+            return new Announcement(leaving ? 2 : 1, null, List.of(application), leaving, TunnelMode.OFF);
         }
     }
 
