@@ -276,9 +276,19 @@ public final class JsonBinding {
         Shape shape = SHAPES.get(type);
         List<@Nullable Object> values = new ArrayList<>();
         for (Property property : shape.properties()) {
-            values.add(property.unwrapped() ? read(json, property.type()) : readField(json, property));
+            values.add(property.unwrapped() ? readUnwrapped(json, property.type()) : readField(json, property));
         }
         return shape.create(values.toArray());
+    }
+
+    /** An {@code Optional} record is empty if the object lacks the record's first field. */
+    private Object readUnwrapped(JsonNode object, Type type) {
+        boolean absent = rawClass(type) == Optional.class
+                && !object.has(SHAPES.get(rawClass(argument(type, 0)))
+                        .properties()
+                        .get(0)
+                        .name());
+        return absent ? Optional.empty() : read(object, type);
     }
 
     private @Nullable Object readField(JsonNode object, Property property) {

@@ -62,6 +62,8 @@ class JsonBindingTest {
     private record Moves(
             @JsonProperty(required = true) @SkipInvalid List<MovedTo> moves) {}
 
+    private record Step(String name, @JsonUnwrapped Optional<MovedTo> move) {}
+
     private static String json(String text) {
         return text.replace('\'', '"');
     }
@@ -122,6 +124,13 @@ class JsonBindingTest {
         assertThat(STANDARD.fromText(json("{'moves':[{'listen-port':0},7,{'listen-port':80}]}"), Moves.class))
                 .isEqualTo(new Moves(List.of(new MovedTo(80))));
         assertThatThrownBy(() -> STANDARD.fromText("{}", Moves.class)).hasMessage("moves: is missing");
+    }
+
+    @Test
+    void anUnwrappedRecordCanBeOptional() {
+        for (Step step : List.of(new Step("a", Optional.empty()), new Step("a", Optional.of(new MovedTo(80))))) {
+            assertThat(STANDARD.fromText(STANDARD.toText(step), Step.class)).isEqualTo(step);
+        }
     }
 
     @ParameterizedTest
