@@ -137,13 +137,14 @@ final class CertificateSharing {
             return false;
         }
         state.members().helloReceived(from, key, hello.addresses());
+        Set<String> have = hello.have();
         state.account()
-                .filter(account -> !hello.have().contains(account.shortName()))
+                .filter(account -> !have.contains(account.shortName()))
                 .ifPresent(account -> topic.send(from, sealed(key, account)));
         int left = ANSWER;
         boolean more = false;
         for (IssuedCertificate certificate : state.certificates().all()) {
-            if (hello.have().contains(certificate.shortName())) {
+            if (have.contains(certificate.shortName())) {
                 continue;
             }
             if (left == 0) {

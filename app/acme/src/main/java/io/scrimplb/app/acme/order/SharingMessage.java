@@ -1,8 +1,11 @@
 package io.scrimplb.app.acme.order;
 
+import io.scrimplb.seed.io.JsonBinding.SkipInvalid;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** What load balancers send each other about certificates. The cluster vouches for the sender. */
 sealed interface SharingMessage {
@@ -11,10 +14,43 @@ sealed interface SharingMessage {
      *
      * @param first whether the sender has received nothing yet, and so needs the ledger too
      * @param key public key of the sender, see {@link SealedBox#publicKey()}
-     * @param have short names of the certificates and accounts that need not be sent
+     * @param shortNames those of the certificates and accounts that need not be sent. They have a fixed length and are joined without a
+     *     separator, which saves a fifth of the message
      * @param addresses of the sender
      */
-    record Hello(boolean first, String key, Set<String> have, Set<InetAddress> addresses) implements SharingMessage {}
+    record Hello(
+            boolean first,
+            String key,
+            String shortNames,
+            @SkipInvalid Set<InetAddress> addresses) implements SharingMessage {
+        /**
+         * Short names of certificates, rejected certificates, lost accounts and the account. These 4,517 names take 49,687 characters, the
+         * addresses 1,600 and the rest 300. A message may have 65,536.
+         */
+        static final int MAX_HAVE = CertificateStore.MAX_CERTIFICATES
+                + CertificateStore.MAX_REJECTED
+                + OrderLedger.AllHosts.MAX_LOST_ACCOUNTS
+                + 1;
+
+        static final int MAX_ADDRESSES = 32;
+
+        private static final int SHORT_CHARS = (IssuedCertificate.SHORT_BYTES * 4 + 2) / 3;
+
+        public Hello {
+            addresses = addresses.stream().limit(MAX_ADDRESSES).collect(Collectors.toUnmodifiableSet());
+        }
+
+        Hello(boolean first, String key, Set<String> have, Set<InetAddress> addresses) {
+            this(first, key, String.join("", have), addresses);
+        }
+
+        /** Splits the short names, and returns at most {@link #MAX_HAVE}. */
+        Set<String> have() {
+            return IntStream.range(0, Math.min(shortNames.length() / SHORT_CHARS, MAX_HAVE))
+                    .mapToObj(index -> shortNames.substring(index * SHORT_CHARS, (index + 1) * SHORT_CHARS))
+                    .collect(Collectors.toSet());
+        }
+    }
 
     /**
      * The end of an answer.
@@ -52,13 +88,28 @@ sealed interface SharingMessage {
     record Challenges(long revision, List<SharedChallenge> challenges) implements SharingMessage {
         /** More than a load balancer has orders at a time. */
         static final int MAX = 64;
+
+        public Challenges {
+            challenges = challenges.stream().limit(MAX).toList();
+        }
     }
 
     /** The sender answers the receiver's challenges, up to this revision. */
     record ChallengesShown(long revision) implements SharingMessage {}
 
     /** Asks the receiver to fetch a challenge through its public address, see {@link PreflightCheck}. */
-    record CheckRequest(long id, int port, SharedChallenge.Http challenge) implements SharingMessage {}
+    record CheckRequest(long id, int port, SharedChallenge.Http challenge) implements SharingMessage {
+        /** The receiver makes a URL of them, so only a host name and a port are allowed. */
+        public CheckRequest {
+            if (!WantedCertificates.isIssuableName(challenge.host()) || port < 1 || port > 65_535) {
+                throw new IllegalArgumentException("not a host name with a port");
+            }
+        }
+    }
 
-    record CheckResult(long id, PreflightCheck.Result result) implements SharingMessage {}
+    record CheckResult(long id, PreflightCheck.Result result) implements SharingMessage {
+        public CheckResult {
+            result = new PreflightCheck.Result(result.outcome(), OrderFailure.printable(result.detail()));
+        }
+    }
 }

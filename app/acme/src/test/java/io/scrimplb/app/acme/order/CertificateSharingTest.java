@@ -203,11 +203,11 @@ class CertificateSharingTest {
     @Test
     void theLongestGreetingFitsIntoAMessage() throws Exception {
         Set<String> have = new LinkedHashSet<>();
-        for (int i = 0; i < SharingCodec.MAX_HAVE; i++) {
+        for (int i = 0; i < SharingMessage.Hello.MAX_HAVE; i++) {
             have.add(String.format("%011d", i));
         }
         Set<InetAddress> addresses = new HashSet<>();
-        for (int i = 0; i < SharingCodec.MAX_ADDRESSES; i++) {
+        for (int i = 0; i < SharingMessage.Hello.MAX_ADDRESSES; i++) {
             addresses.add(InetAddress.getByName("2001:db8:ffff:ffff:ffff:ffff:ffff:ff" + (10 + i)));
         }
         SharingMessage hello = new SharingMessage.Hello(true, new SealedBox().publicKey(), have, addresses);
@@ -341,24 +341,24 @@ class CertificateSharingTest {
         LoadBalancer b = loadBalancer("b");
         view(a, b);
         pass(Duration.ofSeconds(1));
-        String prefix = "{\"v\":1,\"authority\":\"authority\",\"t\":";
+        String prefix = "{'authority':'authority','message':{'type':";
         for (String text : List.of(
                 "",
                 "[]",
                 "{",
                 "null",
-                prefix + "\"hello\"}",
-                prefix + "\"issued\",\"host\":\"../../etc/passwd\",\"sealed\":\"AAAA\"}",
-                prefix + "\"issued\",\"host\":\"shop.example.com\",\"sealed\":\"AAAA\"}",
-                prefix + "\"account\",\"sealed\":\"AAAA\"}",
-                prefix + "\"ledger\",\"ledger\":{\"names\":{\"a\":7},\"orders\":\"x\"}}",
-                prefix + "\"challenges\",\"challenges\":[{\"host\":\"x\",\"token\":\"../..\",\"content\":\"\"}]}",
-                prefix + "\"probe\",\"id\":1,\"port\":80,\"challenge\":{\"host\":\"10.0.0.1\",\"token\":\"a\"}}",
-                prefix + "\"probed\",\"outcome\":\"x\"}",
-                prefix + "\"of tomorrow\"}",
-                "{\"v\":2}")) {
+                prefix + "'hello'}}",
+                prefix + "'certificate','host':'../../etc/passwd','sealed':'AAAA'}}",
+                prefix + "'certificate','host':'shop.example.com','sealed':'AAAA'}}",
+                prefix + "'account','sealed':'AAAA'}}",
+                prefix + "'ledger','part':{'names':{'a':7},'orders':'x'}}}",
+                prefix
+                        + "'challenges','revision':1,'challenges':[{'type':'http','host':'x','token':'../..','content':''}]}}",
+                prefix + "'check-request','id':1,'port':80,'challenge':{'host':'10.0.0.1','token':'a'}}}",
+                prefix + "'check-result','id':1,'result':{'outcome':'x','detail':''}}}",
+                prefix + "'of tomorrow'}}")) {
             a.changed = false;
-            network.send(new SimulatedNetwork.Message("b", "a", AcmeService.TOPIC, text));
+            network.send(new SimulatedNetwork.Message("b", "a", AcmeService.TOPIC, text.replace('\'', '"')));
             network.deliver();
             assertThat(a.changed).as(text).isFalse();
         }
@@ -372,7 +372,11 @@ class CertificateSharingTest {
         List.of("abc.de", "fe.ed.be", "1.2.3.4.5.6.7.8", "fade", "10.0.0.7", "2001:db8::1", "fe80::1%lo", "ab%c:d")
                 .forEach(list::add);
 
-        assertThat(SharingCodec.addresses(list))
+        String hello =
+                "{\"authority\":\"ca\",\"message\":{\"type\":\"hello\",\"key\":\"k\",\"short-names\":\"\",\"addresses\":"
+                        + list + "}}";
+
+        assertThat(((SharingMessage.Hello) SharingCodec.of("ca").decoder().decode(hello)).addresses())
                 .extracting(InetAddress::getHostAddress)
                 .contains("10.0.0.7", "2001:db8:0:0:0:0:0:1")
                 .allMatch(address -> address.contains(":") || address.matches("[0-9.]+"));
