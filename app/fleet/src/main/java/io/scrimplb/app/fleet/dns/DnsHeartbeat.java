@@ -1,18 +1,17 @@
 package io.scrimplb.app.fleet.dns;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.seed.io.JsonBinding.SkipInvalid;
 import java.net.InetAddress;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
- * The message by which a load balancer reports its state to the name servers of the cluster, every second.
+ * The message by which a load balancer reports its state to the name servers of the cluster, every second. Values beyond the limits are
+ * cut.
  *
  * @param addresses where clients reach the sender; empty if it must not be handed out now
  * @param weight its share of weighted answers, 1 to {@value #MAX_WEIGHT}
@@ -23,7 +22,7 @@ import java.util.Map;
  * @param challenges TXT values that the name servers have to answer, each with its name
  */
 record DnsHeartbeat(
-        List<InetAddress> addresses,
+        @SkipInvalid List<InetAddress> addresses,
         int weight,
         boolean replaced,
         Duty duty,
@@ -34,10 +33,16 @@ record DnsHeartbeat(
     static final int MAX_ADDRESSES = 8;
     static final int MAX_LEFT_OUT = 500;
     static final int MAX_CHALLENGES = 64;
-    /** For both kinds of times. */
+    /** Limit for {@link #stopWaitMillis} and for the times in {@link #leftOut}. */
     static final long MAX_MILLIS = 600_000;
 
-    static final Codec<DnsHeartbeat> CODEC = Codec.json(DnsHeartbeat::toJson, DnsHeartbeat::of);
+    static final Codec<DnsHeartbeat> CODEC = Codec.of(
+            JsonBinding.STANDARD.with(
+                    InetAddress.class,
+                    String.class,
+                    InetAddress::getHostAddress,
+                    text -> IpLiteral.parse(text).orElseThrow()),
+            DnsHeartbeat.class);
 
     enum Duty {
         /** Only reports its state. */
@@ -48,56 +53,23 @@ record DnsHeartbeat(
         UPDATES
     }
 
+    DnsHeartbeat {
+        addresses = addresses.stream().limit(MAX_ADDRESSES).toList();
+        weight = Math.max(1, Math.min(weight, MAX_WEIGHT));
+        stopWaitMillis = clampMillis(stopWaitMillis);
+        leftOut = leftOut.entrySet().stream()
+                .limit(MAX_LEFT_OUT)
+                .collect(Collectors.toMap(Map.Entry::getKey, entry -> clampMillis(entry.getValue())));
+        challenges = challenges.entrySet().stream()
+                .limit(MAX_CHALLENGES)
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+    }
+
     DnsHeartbeat withStopWait(long millis) {
         return new DnsHeartbeat(addresses, weight, replaced, duty, millis, leftOut, challenges);
     }
 
-    private JsonNode toJson() {
-        ObjectNode json = JsonNodeFactory.instance
-                .objectNode()
-                .put("weight", weight)
-                .put("replaced", replaced)
-                .put("watches", duty != Duty.NONE)
-                .put("updates", duty == Duty.UPDATES)
-                .put("stop-wait", stopWaitMillis);
-        ArrayNode list = json.putArray("addresses");
-        addresses.forEach(address -> list.add(address.getHostAddress()));
-        ObjectNode ids = json.putObject("left-out");
-        leftOut.forEach(ids::put);
-        challenges.forEach(json.putObject("challenges")::put);
-        return json;
-    }
-
-    /** Values beyond the limits are cut. */
-    private static DnsHeartbeat of(JsonNode json) {
-        if (!json.isObject()) {
-            throw new IllegalArgumentException("not a JSON object");
-        }
-        Map<String, Long> leftOut = new HashMap<>();
-        json.path("left-out").properties().stream()
-                .limit(MAX_LEFT_OUT)
-                .forEach(entry -> leftOut.put(entry.getKey(), millis(entry.getValue())));
-        Map<String, String> challenges = new HashMap<>();
-        json.path("challenges").properties().stream()
-                .limit(MAX_CHALLENGES)
-                .forEach(
-                        entry -> challenges.put(entry.getKey(), entry.getValue().asText()));
-        Duty watches = json.path("watches").asBoolean() ? Duty.WATCHES : Duty.NONE;
-        return new DnsHeartbeat(
-                json.path("addresses")
-                        .valueStream()
-                        .limit(MAX_ADDRESSES)
-                        .flatMap(address -> IpLiteral.parse(address.asText()).stream())
-                        .toList(),
-                Math.max(1, Math.min(json.path("weight").asInt(), MAX_WEIGHT)),
-                json.path("replaced").asBoolean(),
-                json.path("updates").asBoolean() ? Duty.UPDATES : watches,
-                millis(json.path("stop-wait")),
-                leftOut,
-                challenges);
-    }
-
-    private static long millis(JsonNode value) {
-        return Math.max(0, Math.min(value.asLong(), MAX_MILLIS));
+    private static long clampMillis(long millis) {
+        return Math.max(0, Math.min(millis, MAX_MILLIS));
     }
 }

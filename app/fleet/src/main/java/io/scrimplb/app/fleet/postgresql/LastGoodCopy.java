@@ -1,7 +1,6 @@
 package io.scrimplb.app.fleet.postgresql;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.seed.io.IoErrorText;
@@ -30,6 +29,17 @@ final class LastGoodCopy {
     private static final int MAX_CHANGES = 100;
 
     private static final Logger LOG = LoggerFactory.getLogger(LastGoodCopy.class);
+
+    /**
+     * The first line of a file.
+     *
+     * @param base only in the second file; identifies the content of the first
+     */
+    private record Head(@JsonUnwrapped Mirror.Position position, long digest, Optional<String> base) {
+        Head(Mirror mirror, Optional<String> base) {
+            this(mirror.position(), mirror.digest(), base);
+        }
+    }
 
     private final StateDirectory directory;
     private Optional<Mirror> written = Optional.empty();
@@ -68,17 +78,15 @@ final class LastGoodCopy {
     /** Returns the mirror itself if the file has another base. A crash can leave such a file. */
     private static Mirror read(Path file, Mirror onto) throws IOException {
         try (BufferedReader lines = Files.newBufferedReader(file)) {
-            JsonNode head = MirrorJson.parse(Objects.requireNonNullElse(lines.readLine(), "?"));
-            if (head.has("base") && !head.path("base").asText().equals(name(onto))) {
+            Head head = MirrorJson.BINDING.fromText(Objects.requireNonNullElse(lines.readLine(), "?"), Head.class);
+            if (head.base().isPresent() && !head.base().get().equals(name(onto))) {
                 return onto;
             }
             Mirror.Builder entries = onto.next();
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                entries.put(MirrorJson.readEntry(MirrorJson.parse(line)));
+                entries.put(MirrorJson.BINDING.fromText(line, Mirror.Entry.class));
             }
-            return entries.build(
-                            MirrorJson.readPosition(head), head.path("digest").asLong())
-                    .orElseThrow(IllegalArgumentException::new);
+            return entries.build(head.position(), head.digest()).orElseThrow(IllegalArgumentException::new);
         }
     }
 
@@ -86,10 +94,9 @@ final class LastGoodCopy {
         return mirror.serial() + " " + mirror.position().revision() + " " + mirror.digest();
     }
 
-    private static String text(JsonNode head, Collection<Mirror.Entry> entries) {
-        StringBuilder text = new StringBuilder(MirrorJson.text(head)).append('\n');
-        entries.forEach(
-                entry -> text.append(MirrorJson.text(MirrorJson.write(entry))).append('\n'));
+    private static String text(Head head, Collection<Mirror.Entry> entries) {
+        StringBuilder text = new StringBuilder(MirrorJson.BINDING.toText(head)).append('\n');
+        entries.forEach(entry -> text.append(MirrorJson.BINDING.toText(entry)).append('\n'));
         return text.toString();
     }
 
@@ -98,7 +105,6 @@ final class LastGoodCopy {
         if (written.equals(Optional.of(mirror))) {
             return;
         }
-        ObjectNode head = MirrorJson.write(mirror.position()).put("digest", mirror.digest());
         Difference<Mirror.Entry> changed = Difference.by(Mirror.Entry::key, base.entries(), mirror.entries());
         boolean few =
                 changed.added().size() < Math.min(MAX_CHANGES, base.entries().size() / 10)
@@ -106,11 +112,11 @@ final class LastGoodCopy {
                                 .allMatch(entry -> mirror.entry(entry.key()).isPresent());
         try {
             if (few && Files.exists(file())) {
-                directory.write(CHANGES, text(head.put("base", name(base)), changed.added()));
+                directory.write(CHANGES, text(new Head(mirror, Optional.of(name(base))), changed.added()));
             } else {
                 // After a failure it is not known which one is on the disk.
                 base = Mirror.EMPTY;
-                directory.write(FILE, text(head, mirror.entries()));
+                directory.write(FILE, text(new Head(mirror, Optional.empty()), mirror.entries()));
                 directory.delete(CHANGES);
                 base = mirror;
             }

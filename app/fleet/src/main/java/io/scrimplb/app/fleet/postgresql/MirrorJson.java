@@ -1,90 +1,62 @@
 package io.scrimplb.app.fleet.postgresql;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.app.core.store.DocumentContent;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Revision;
-import io.scrimplb.seed.io.JsonTrees;
+import io.scrimplb.seed.io.JsonBinding;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * The parts of a {@link Mirror} as JSON, for the copy on disk and for other load balancers. Reading throws {@link
- * IllegalArgumentException} if a text is damaged. Thread-safe.
- */
+/** The JSON form of the entries of a {@link Mirror}, for the copy on disk and for other load balancers. Thread-safe. */
 final class MirrorJson {
-    private static final JsonTrees JSON = new JsonTrees();
+    static final JsonBinding BINDING = JsonBinding.STANDARD
+            .with(Instant.class, Long.class, Instant::toEpochMilli, Instant::ofEpochMilli)
+            .with(Mirror.Entry.class, Line.class, Line::of, Line::toEntry);
+
+    private record Line(
+            String document,
+            long serial,
+            Optional<String> refusal,
+            @JsonUnwrapped Optional<InForce> inForce) {
+        static Line of(Mirror.Entry entry) {
+            return new Line(
+                    entry.key().toString(),
+                    entry.serial(),
+                    entry.refusal(),
+                    entry.inForce().map(InForce::of));
+        }
+
+        Mirror.Entry toEntry() {
+            DocumentKey key = DocumentKey.parse(document);
+            return new Mirror.Entry(key, serial, inForce.map(revision -> revision.toRevision(key)), refusal);
+        }
+    }
+
+    private record InForce(
+            String id,
+            long number,
+            List<String> parents,
+            Optional<String> content,
+            String author,
+            Instant time,
+            String comment) {
+        static InForce of(Revision revision) {
+            return new InForce(
+                    revision.id(),
+                    revision.number(),
+                    revision.parents(),
+                    revision.content(),
+                    revision.author(),
+                    revision.time(),
+                    revision.comment());
+        }
+
+        Revision toRevision(DocumentKey key) {
+            return new Revision(id, key, number, parents, content.map(DocumentContent::compact), author, time, comment);
+        }
+    }
 
     private MirrorJson() {}
-
-    static ObjectNode object() {
-        return JSON.createObjectNode();
-    }
-
-    static String text(JsonNode json) {
-        return JSON.text(json);
-    }
-
-    static JsonNode parse(String text) {
-        try {
-            if (JSON.readTree(text) instanceof ObjectNode object) {
-                return object;
-            }
-        } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException("not JSON", e);
-        }
-        throw new IllegalArgumentException("not a JSON object");
-    }
-
-    static ObjectNode write(Mirror.Position position) {
-        return object().put("serial", position.serial()).put("revision", position.revision());
-    }
-
-    static Mirror.Position readPosition(JsonNode json) {
-        return new Mirror.Position(
-                json.path("serial").asLong(), json.path("revision").asText());
-    }
-
-    static ObjectNode write(Mirror.Entry entry) {
-        ObjectNode json = object().put("document", entry.key().toString()).put("serial", entry.serial());
-        entry.refusal().ifPresent(refusal -> json.put("refusal", refusal));
-        entry.inForce().ifPresent(revision -> {
-            json.put("id", revision.id()).put("number", revision.number());
-            ArrayNode parents = json.putArray("parents");
-            revision.parents().forEach(parents::add);
-            revision.content().ifPresent(content -> json.put("content", content));
-            json.put("author", revision.author())
-                    .put("time", revision.time().toEpochMilli())
-                    .put("comment", revision.comment());
-        });
-        return json;
-    }
-
-    static Mirror.Entry readEntry(JsonNode json) {
-        DocumentKey key = DocumentKey.parse(json.path("document").asText());
-        Optional<Revision> revision = Optional.empty();
-        if (json.has("id")) {
-            List<String> parents = new ArrayList<>();
-            json.path("parents").forEach(id -> parents.add(id.asText()));
-            revision = Optional.of(new Revision(
-                    json.path("id").asText(),
-                    key,
-                    json.path("number").asLong(),
-                    parents,
-                    Optional.ofNullable(json.get("content")).map(content -> DocumentContent.compact(content.asText())),
-                    json.path("author").asText(),
-                    Instant.ofEpochMilli(json.path("time").asLong()),
-                    json.path("comment").asText()));
-        }
-        return new Mirror.Entry(
-                key,
-                json.path("serial").asLong(),
-                revision,
-                Optional.ofNullable(json.get("refusal")).map(JsonNode::asText));
-    }
 }

@@ -249,7 +249,7 @@ final class PeerExchange {
         List<Mirror.Entry> entries = new ArrayList<>();
         int chars = 0;
         for (Mirror.Entry entry : newer) {
-            chars += MirrorJson.text(MirrorJson.write(entry)).length() + 1;
+            chars += MirrorJson.BINDING.toText(entry).length() + 1;
             if (chars > PAGE_CHARS && !entries.isEmpty()) {
                 break;
             }

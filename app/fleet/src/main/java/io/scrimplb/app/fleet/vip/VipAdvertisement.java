@@ -1,11 +1,11 @@
 package io.scrimplb.app.fleet.vip;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.app.core.peers.Codec;
 
 /**
- * The state that a load balancer sends to those with the same virtual IP, four times a second, as in VRRP.
+ * The state that a load balancer sends to those with the same virtual IP, four times a second, as in VRRP. The {@link HandoverFile} has the
+ * same JSON, so its fields must keep their names.
  *
  * @param address the first of the shared addresses, which names the group
  * @param fit whether it can serve at the address
@@ -14,8 +14,14 @@ import io.scrimplb.app.core.peers.Codec;
  * @param taking whether a hook of the sender may still move the address there, even if the sender has given it up
  */
 record VipAdvertisement(
-        String address, int priority, boolean fit, boolean holds, Use use, boolean replaced, boolean taking) {
-    static final Codec<VipAdvertisement> CODEC = Codec.json(VipAdvertisement::toJson, VipAdvertisement::of);
+        String address,
+        int priority,
+        boolean fit,
+        boolean holds,
+        @JsonUnwrapped Use use,
+        boolean replaced,
+        boolean taking) {
+    static final Codec<VipAdvertisement> CODEC = Codec.of(VipAdvertisement.class);
 
     /**
      * What decides between two holders: the one with the greater use would break more connections by letting go.
@@ -30,29 +36,5 @@ record VipAdvertisement(
         public int compareTo(Use other) {
             return bytes != other.bytes ? Long.compare(bytes, other.bytes) : Long.compare(millis, other.millis);
         }
-    }
-
-    private JsonNode toJson() {
-        return JsonNodeFactory.instance
-                .objectNode()
-                .put("address", address)
-                .put("priority", priority)
-                .put("fit", fit)
-                .put("holds", holds)
-                .put("bytes", use.bytes())
-                .put("millis", use.millis())
-                .put("replaced", replaced)
-                .put("taking", taking);
-    }
-
-    private static VipAdvertisement of(JsonNode json) {
-        return new VipAdvertisement(
-                json.path("address").asText(),
-                json.path("priority").asInt(),
-                json.path("fit").asBoolean(),
-                json.path("holds").asBoolean(),
-                new Use(json.path("bytes").asLong(), json.path("millis").asLong()),
-                json.path("replaced").asBoolean(),
-                json.path("taking").asBoolean());
     }
 }

@@ -10,7 +10,7 @@ class DnsHeartbeatTest {
     @Test
     void eachMessageIsReadAndWrittenUnchanged() throws IOException {
         String samples = """
-{"weight":70,"replaced":true,"watches":true,"updates":true,"stop-wait":6000,"addresses":["192.0.2.1"],"left-out":{"b":500},"challenges":{"v":"_acme-challenge.a.test"}}""";
+{"addresses":["192.0.2.1"],"weight":70,"replaced":true,"duty":"updates","stop-wait-millis":6000,"left-out":{"b":500},"challenges":{"v":"_acme-challenge.a.test"}}""";
         var codec = DnsHeartbeat.CODEC;
         for (String text : samples.lines().toList()) {
             assertThat(codec.encoder().apply(codec.decoder().decode(text))).isEqualTo(text);

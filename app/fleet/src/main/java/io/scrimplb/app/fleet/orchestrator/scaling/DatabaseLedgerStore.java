@@ -1,11 +1,11 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.database.Database;
 import io.scrimplb.app.fleet.database.Migrations;
 import io.scrimplb.app.fleet.database.ReconnectingConnection;
-import io.scrimplb.seed.io.JsonTrees;
+import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.seed.io.JsonBindingException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -33,7 +33,6 @@ final class DatabaseLedgerStore implements LedgerStore, AutoCloseable {
             UPDATE scrimp.orchestrator SET ledger = ?::jsonb, serial = serial + 1
             WHERE cluster = ? AND holder = ? AND term = ? AND serial = ?""";
 
-    private final JsonTrees json = new JsonTrees();
     private final ReconnectingConnection connection;
     private final String cluster;
     private final String self;
@@ -87,7 +86,7 @@ final class DatabaseLedgerStore implements LedgerStore, AutoCloseable {
         }
         if (writing.isPresent()) {
             try (PreparedStatement write = open.prepareStatement(WRITE)) {
-                write.setString(1, json.text(writing.get().toJson()));
+                write.setString(1, JsonBinding.STANDARD.toText(writing.get()));
                 write.setString(2, cluster);
                 write.setString(3, self);
                 write.setLong(4, writing.get().version().term());
@@ -107,10 +106,10 @@ final class DatabaseLedgerStore implements LedgerStore, AutoCloseable {
 
     private Ledger ledger(ResultSet row) throws SQLException {
         try {
-            Ledger content = Ledger.of(json.readTree(row.getString("ledger")));
+            Ledger content = JsonBinding.STANDARD.fromText(row.getString("ledger"), Ledger.class);
             Ledger.Version version = new Ledger.Version(row.getLong("term"), row.getLong("serial"));
             return new Ledger(version, content.machines(), content.failures(), content.balancers());
-        } catch (JsonProcessingException | IllegalArgumentException e) {
+        } catch (JsonBindingException e) {
             throw new SQLException("the ledger in scrimp.orchestrator is damaged: " + e.getMessage(), e);
         }
     }

@@ -1,27 +1,31 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.app.fleet.orchestrator.actuator.MachineOrder;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * What one master leaves to the next. It has no times, because clocks differ: a new master starts all waits again.
  *
- * @param machines all that the orchestrator has ordered and not forgotten, the oldest first. It removes no others
+ * @param machines all that the orchestrator has ordered and not forgotten, the oldest first. It removes no others. A
+ *     document without this list is refused, because to take it for an empty ledger would lose machines
  * @param failures orders in a row that came to nothing, by group
  * @param balancers the load balancers that the master knows, as {@code name@address}
  */
-record Ledger(Version version, List<Machine> machines, Map<String, Integer> failures, Set<String> balancers) {
+record Ledger(
+        @JsonUnwrapped Version version,
+        @JsonProperty(required = true) List<Machine> machines,
+        Map<String, Integer> failures,
+        Set<String> balancers) {
     static final Ledger EMPTY = new Ledger(new Version(0, 0), List.of(), Map.of(), Set.of());
 
     /** With {@link #MAX_BALANCERS}, so that a ledger fits in a message: 250 times 130 characters, and 200 times 120. */
@@ -30,14 +34,22 @@ record Ledger(Version version, List<Machine> machines, Map<String, Integer> fail
     static final int MAX_BALANCERS = 200;
 
     /** @param term of the master that wrote it */
-    record Version(long term, long serial) {
+    record Version(
+            @JsonInclude(NON_DEFAULT) long term,
+            @JsonInclude(NON_DEFAULT) long serial) {
         boolean isAfter(Version other) {
             return term != other.term ? term > other.term : serial > other.serial;
         }
     }
 
     /** @param name unique; also its host name */
-    record Machine(String name, String group, State state) {}
+    record Machine(String name, String group, State state) {
+        Machine {
+            if (!MachineOrder.isName(name)) {
+                throw new IllegalArgumentException("no orchestrator has named this machine");
+            }
+        }
+    }
 
     enum State {
         /** The provider may or may not have been called. It is never called for this machine again. */
@@ -50,14 +62,13 @@ record Ledger(Version version, List<Machine> machines, Map<String, Integer> fail
         /** The provider is called until it succeeds. */
         REMOVING,
         /** The provider is called once more, later, in case that an order was still on its way. */
-        REMOVED;
-
-        String label() {
-            return name().toLowerCase(Locale.ROOT);
-        }
+        REMOVED
     }
 
     Ledger {
+        if (machines.size() > MAX_MACHINES) {
+            throw new IllegalArgumentException("it has more than " + MAX_MACHINES + " machines");
+        }
         machines = List.copyOf(machines);
         failures = Map.copyOf(failures);
         balancers = Set.copyOf(balancers);
@@ -102,41 +113,5 @@ record Ledger(Version version, List<Machine> machines, Map<String, Integer> fail
 
     Ledger withBalancers(Set<String> known) {
         return new Ledger(version, machines, failures, known);
-    }
-
-    ObjectNode toJson() {
-        ObjectNode json = JsonNodeFactory.instance.objectNode();
-        json.put("term", version.term()).put("serial", version.serial());
-        ArrayNode list = json.putArray("machines");
-        machines.forEach(machine -> list.addObject()
-                .put("name", machine.name())
-                .put("group", machine.group())
-                .put("state", machine.state().label()));
-        failures.forEach(json.putObject("failures")::put);
-        balancers.stream().sorted().forEach(json.putArray("balancers")::add);
-        return json;
-    }
-
-    /** @throws IllegalArgumentException if it is not a ledger. To take it for an empty one would lose machines */
-    static Ledger of(JsonNode json) {
-        if (!json.path("machines").isArray() || json.path("machines").size() > MAX_MACHINES) {
-            throw new IllegalArgumentException("it has no usable list of machines");
-        }
-        List<Machine> machines = new ArrayList<>();
-        for (JsonNode each : json.path("machines")) {
-            String name = each.path("name").asText();
-            if (!MachineOrder.isName(name)) {
-                throw new IllegalArgumentException("it has a machine that no orchestrator has named");
-            }
-            State state = State.valueOf(each.path("state").asText().toUpperCase(Locale.ROOT));
-            machines.add(new Machine(name, each.path("group").asText(), state));
-        }
-        Map<String, Integer> failures = new HashMap<>();
-        json.path("failures").forEachEntry((group, count) -> failures.put(group, count.asInt()));
-        return new Ledger(
-                new Version(json.path("term").asLong(), json.path("serial").asLong()),
-                machines,
-                failures,
-                json.path("balancers").valueStream().map(JsonNode::asText).collect(Collectors.toSet()));
     }
 }

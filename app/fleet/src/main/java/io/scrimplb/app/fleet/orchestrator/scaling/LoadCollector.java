@@ -63,18 +63,19 @@ final class LoadCollector {
 
     /** Passes on the new reports. Without a master they are dropped, because they would be old when there is one. */
     void report(Optional<String> master, String self, long now) {
-        var reports = List.copyOf(Map.copyOf(unreported).entrySet());
+        Map<String, LoadReport> reports = Map.copyOf(unreported);
         unreported.clear();
         reported.values().removeIf(taken -> now - taken.at() > STALE_MILLIS);
         if (master.equals(Optional.of(self))) {
             reported(reports, now);
         } else {
-            topics.reports.sendSplit(master.stream().toList(), reports, part -> part);
+            topics.reports.sendSplit(
+                    master.stream().toList(), List.copyOf(reports.entrySet()), OrchestratorTopics.Reports::of);
         }
     }
 
-    void reported(List<Map.Entry<String, LoadReport>> reports, long now) {
-        reports.forEach(report -> reported.put(report.getKey(), new Sample(report.getValue(), now)));
+    void reported(Map<String, LoadReport> reports, long now) {
+        reports.forEach((id, report) -> reported.put(id, new Sample(report, now)));
     }
 
     /** Finds out who offers the applications. Every load balancer knows the results of their health checks. */

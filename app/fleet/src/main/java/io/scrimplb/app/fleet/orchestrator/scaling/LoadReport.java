@@ -1,8 +1,5 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Metric;
 import io.scrimplb.membership.HostLoad;
 import java.util.HashMap;
@@ -16,6 +13,11 @@ import java.util.Optional;
  * @param figures by {@link #key}; finite and not negative. What is not known is missing
  */
 record LoadReport(boolean capacity, boolean ready, Map<String, Double> figures) {
+    LoadReport {
+        figures = new HashMap<>(figures);
+        figures.values().removeIf(value -> !Double.isFinite(value) || value < 0);
+    }
+
     /** @param application empty for a figure of the whole member */
     static String key(String application, Metric metric) {
         return application + "/" + metric.label();
@@ -28,20 +30,5 @@ record LoadReport(boolean capacity, boolean ready, Map<String, Double> figures) 
             figures.put(key("", Metric.MEMORY), 100 * load.memory());
         });
         return figures;
-    }
-
-    ObjectNode toJson() {
-        ObjectNode json =
-                JsonNodeFactory.instance.objectNode().put("capacity", capacity).put("ready", ready);
-        figures.forEach(json.putObject("figures")::put);
-        return json;
-    }
-
-    static LoadReport of(JsonNode json) {
-        Map<String, Double> figures = new HashMap<>();
-        json.path("figures").forEachEntry((key, value) -> figures.put(key, value.asDouble(-1)));
-        figures.values().removeIf(value -> !Double.isFinite(value) || value < 0);
-        return new LoadReport(
-                json.path("capacity").asBoolean(), json.path("ready").asBoolean(), figures);
     }
 }

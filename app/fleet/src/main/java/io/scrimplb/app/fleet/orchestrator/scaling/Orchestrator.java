@@ -118,8 +118,9 @@ public final class Orchestrator implements AutoCloseable {
     public void start() {
         topics.heartbeats.subscribe(worker, this::received);
         topics.loadResponses.subscribe(worker, (from, report) -> collector.receive(from.id(), report));
-        topics.nameResponses.subscribe(worker, (from, names) -> certificates.receive(from.id(), names, now()));
-        topics.reports.subscribe(worker, (from, reports) -> collector.reported(reports, now()));
+        topics.nameResponses.subscribe(
+                worker, (from, listing) -> certificates.receive(from.id(), listing.names(), now()));
+        topics.reports.subscribe(worker, (from, reports) -> collector.reported(reports.byMember(), now()));
         worker.every(Duration.ZERO, BEAT, this::beat);
         database.ifPresent(store -> databaseWorker.every(Duration.ZERO, BEAT, () -> store.renew(master)));
         prometheus.ifPresent(queries -> queryWorker.every(Duration.ZERO, QUERY_INTERVAL, () -> ask(queries)));

@@ -67,7 +67,9 @@ public final class OrchestratorAgent {
                         from.id(),
                         read(applications.stream().limit(MAX_APPLICATIONS).toList())));
         topics.nameRequests.subscribe(
-                worker, (from, empty) -> names().ifPresent(names -> topics.nameResponses.send(from.id(), names)));
+                worker,
+                (from, empty) -> names().ifPresent(
+                                names -> topics.nameResponses.send(from.id(), new ServedName.Listing(names))));
         topics.retirements.subscribe(worker, (from, ids) -> retire(ids));
     }
 

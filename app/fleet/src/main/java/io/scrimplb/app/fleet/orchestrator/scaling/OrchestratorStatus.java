@@ -1,7 +1,6 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
@@ -9,12 +8,12 @@ import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.Machine;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
-import io.scrimplb.seed.io.JsonTrees;
+import io.scrimplb.seed.io.JsonBinding;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -29,7 +28,6 @@ final class OrchestratorStatus {
     private static final Published IDLE =
             new Published("{\"role\":\"worker\",\"workers\":[],\"share\":[]}", List.of(), false, 0, Map.of());
 
-    private final JsonTrees json = new JsonTrees();
     private final List<Group> groups;
     private final Map<String, Long> decisions = new ConcurrentHashMap<>();
 
@@ -44,6 +42,28 @@ final class OrchestratorStatus {
             boolean master,
             long term,
             Map<String, OrchestratorFigures.Machines> machines) {}
+
+    /** The status in the API. Members are given by their names. */
+    private record Status(
+            String role,
+            Optional<String> master,
+            List<String> workers,
+            List<String> share,
+            @JsonUnwrapped Optional<MasterStatus> scaling) {}
+
+    private record MasterStatus(
+            Optional<String> obstacle, long fencingTerm, List<Machine> machines, List<GroupStatus> groups) {
+        static MasterStatus of(ScalingController controller) {
+            List<GroupStatus> groups = new ArrayList<>();
+            controller
+                    .demands()
+                    .forEach((name, demand) -> groups.add(new GroupStatus(name, demand.kind(), demand.reason())));
+            Ledger ledger = controller.ledger();
+            return new MasterStatus(controller.obstacle(), ledger.version().term(), ledger.machines(), groups);
+        }
+    }
+
+    private record GroupStatus(String name, Demand.Kind wants, String reason) {}
 
     /** What only a master has. */
     record Leading(ScalingController controller, LoadSnapshot snapshot) {}
@@ -73,13 +93,15 @@ final class OrchestratorStatus {
             Map<String, String> found) {
         long term = leading.map(master -> master.controller().ledger().version().term())
                 .orElse(0L);
-        ObjectNode shown = json.createObjectNode();
-        shown.put("role", leading.isPresent() ? "master" : "worker");
-        roles.master().flatMap(view::member).ifPresent(member -> shown.put("master", member.name()));
-        ArrayNode workers = shown.putArray("workers");
-        roles.workers().forEach(id -> view.member(id).ifPresent(member -> workers.add(member.name())));
-        share.stream().map(Member::name).forEach(shown.putArray("share")::add);
-        leading.ifPresent(master -> describe(master.controller(), shown));
+        Status status = new Status(
+                leading.isPresent() ? "master" : "worker",
+                roles.master().flatMap(view::member).map(Member::name),
+                roles.workers().stream()
+                        .flatMap(id -> view.member(id).stream())
+                        .map(Member::name)
+                        .toList(),
+                share.stream().map(Member::name).toList(),
+                leading.map(master -> MasterStatus.of(master.controller())));
         troubled.set(found.keySet().stream()
                 .sorted()
                 .map(object -> new Problem(object, ""))
@@ -88,24 +110,11 @@ final class OrchestratorStatus {
                 .map(each -> new Problem(each.subject(), found.getOrDefault(each.object(), ""), each.since()))
                 .toList();
         published = new Published(
-                json.text(shown),
+                JsonBinding.STANDARD.toText(status),
                 problems,
                 leading.isPresent(),
                 term,
                 leading.map(this::machines).orElse(Map.of()));
-    }
-
-    private static void describe(ScalingController controller, ObjectNode shown) {
-        controller.obstacle().ifPresent(text -> shown.put("obstacle", text));
-        shown.put("fencing-term", controller.ledger().version().term());
-        shown.set("machines", controller.ledger().toJson().path("machines"));
-        ArrayNode groups = shown.putArray("groups");
-        controller
-                .demands()
-                .forEach((name, demand) -> groups.addObject()
-                        .put("name", name)
-                        .put("wants", demand.kind().name().toLowerCase(Locale.ROOT))
-                        .put("reason", demand.reason()));
     }
 
     private Map<String, OrchestratorFigures.Machines> machines(Leading master) {

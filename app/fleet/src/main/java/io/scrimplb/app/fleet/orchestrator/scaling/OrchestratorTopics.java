@@ -2,10 +2,10 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Topic;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,49 +31,34 @@ public final class OrchestratorTopics {
      *
      * @param ledger the sender's; empty with a database
      */
-    record Heartbeat(OrchestratorRoles.Rank rank, Optional<Ledger> ledger) {
-        private JsonNode toJson() {
-            ObjectNode json = JSON.objectNode().put("rank", rank.name());
-            ledger.ifPresent(whole -> json.set("ledger", whole.toJson()));
-            return json;
-        }
+    record Heartbeat(OrchestratorRoles.Rank rank, Optional<Ledger> ledger) {}
 
-        private static Heartbeat of(JsonNode json) {
-            return new Heartbeat(
-                    OrchestratorRoles.Rank.valueOf(json.path("rank").asText()),
-                    json.optional("ledger").map(Ledger::of));
+    /** The reports that a worker has collected, by the id of the member. */
+    record Reports(Map<String, LoadReport> byMember) {
+        static Reports of(List<Map.Entry<String, LoadReport>> reports) {
+            Map<String, LoadReport> byMember = new HashMap<>();
+            reports.forEach(report -> byMember.put(report.getKey(), report.getValue()));
+            return new Reports(byMember);
         }
     }
 
     final Topic<List<String>> loadRequests;
     final Topic<LoadReport> loadResponses;
     final Topic<String> nameRequests;
-    final Topic<List<ServedName>> nameResponses;
+    final Topic<ServedName.Listing> nameResponses;
     final Topic<List<String>> retirements;
     final Topic<Heartbeat> heartbeats;
 
-    /** From a worker to the master, by the id of the member. */
-    final Topic<List<Map.Entry<String, LoadReport>>> reports;
+    /** From a worker to the master. */
+    final Topic<Reports> reports;
 
     OrchestratorTopics(Peers peers) {
         loadRequests = peers.topic(LOAD_REQUEST, STRINGS);
-        loadResponses = peers.topic("orchestrator-vitals", Codec.json(LoadReport::toJson, LoadReport::of));
+        loadResponses = peers.topic("orchestrator-vitals", Codec.of(LoadReport.class));
         nameRequests = peers.topic(NAMES_REQUEST, Codec.TEXT);
-        nameResponses = peers.topic("orchestrator-names", Codec.json(ServedName::toJson, ServedName::listOf));
+        nameResponses = peers.topic("orchestrator-names", Codec.of(ServedName.Listing.class));
         retirements = peers.topic(RETIRE, STRINGS);
-        heartbeats = peers.topic("orchestrator-beat", Codec.json(Heartbeat::toJson, Heartbeat::of));
-        reports = peers.topic("orchestrator-report", Codec.json(OrchestratorTopics::write, OrchestratorTopics::read));
-    }
-
-    private static JsonNode write(List<Map.Entry<String, LoadReport>> reports) {
-        ObjectNode json = JSON.objectNode();
-        reports.forEach(report -> json.set(report.getKey(), report.getValue().toJson()));
-        return json;
-    }
-
-    private static List<Map.Entry<String, LoadReport>> read(JsonNode json) {
-        return json.properties().stream()
-                .map(report -> Map.entry(report.getKey(), LoadReport.of(report.getValue())))
-                .toList();
+        heartbeats = peers.topic("orchestrator-beat", Codec.of(Heartbeat.class));
+        reports = peers.topic("orchestrator-report", Codec.of(Reports.class));
     }
 }

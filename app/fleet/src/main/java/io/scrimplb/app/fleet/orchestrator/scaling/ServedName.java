@@ -1,11 +1,9 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.seed.io.JsonBinding.SkipInvalid;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -47,22 +45,11 @@ record ServedName(String host, int port) {
                 .toList();
     }
 
-    static ArrayNode toJson(List<ServedName> names) {
-        ArrayNode json = JsonNodeFactory.instance.arrayNode();
-        names.forEach(name -> json.addObject().put("host", name.host()).put("port", name.port()));
-        return json;
-    }
-
-    /** Leaves out what is no name. */
-    static List<ServedName> listOf(JsonNode json) {
-        return json.valueStream()
-                .filter(name ->
-                        name.path("host").isTextual() && name.path("port").isInt())
-                .map(name -> new ServedName(
-                        name.path("host").asText(), name.path("port").asInt()))
-                .filter(ServedName::isValid)
-                .limit(MAX_NAMES)
-                .toList();
+    /** The message with the names of a load balancer. Invalid names, and those beyond the limit, are left out. */
+    record Listing(@SkipInvalid List<ServedName> names) {
+        Listing {
+            names = names.stream().filter(ServedName::isValid).limit(MAX_NAMES).toList();
+        }
     }
 
     private boolean isValid() {

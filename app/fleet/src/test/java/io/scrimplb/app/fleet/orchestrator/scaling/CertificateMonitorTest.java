@@ -3,8 +3,10 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
 import io.scrimplb.membership.Member;
+import io.scrimplb.seed.io.JsonBinding;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -40,13 +42,20 @@ class CertificateMonitorTest {
     }
 
     private static ArrayNode message(String... hosts) {
-        return ServedName.toJson(
-                Stream.of(hosts).map(host -> new ServedName(host, 443)).toList());
+        ArrayNode names = JsonNodeFactory.instance.arrayNode();
+        Stream.of(hosts).forEach(host -> names.addObject().put("host", host).put("port", 443));
+        return names;
+    }
+
+    private static List<ServedName> read(ArrayNode names) {
+        return JsonBinding.STANDARD
+                .fromText("{\"names\":" + names + "}", ServedName.Listing.class)
+                .names();
     }
 
     private void scan(long now, String... hosts) {
         certificates.poll(SHARE, now);
-        certificates.receive("lb1", ServedName.listOf(message(hosts)), now);
+        certificates.receive("lb1", read(message(hosts)), now);
     }
 
     @Test
@@ -93,8 +102,8 @@ class CertificateMonitorTest {
         certificates.poll(SHARE, CertificateMonitor.PERIOD_MILLIS);
         assertThat(asked).hasSize(2);
 
-        certificates.receive("lb1", ServedName.listOf(message("unasked.test")), 0);
-        certificates.receive("lb2", ServedName.listOf(message("unasked.test")), 0);
+        certificates.receive("lb1", read(message("unasked.test")), 0);
+        certificates.receive("lb2", read(message("unasked.test")), 0);
         assertThat(probed).isEmpty();
     }
 
@@ -116,8 +125,8 @@ class CertificateMonitorTest {
         invalid.addObject().put("host", "a.test").put("port", -1);
         invalid.addObject().put("host", "a.test");
         invalid.addObject().putNull("host").put("port", 443);
-        assertThat(ServedName.listOf(invalid)).isEmpty();
+        assertThat(read(invalid)).isEmpty();
         String[] many = IntStream.range(0, 300).mapToObj(i -> i + "a.test").toArray(String[]::new);
-        assertThat(ServedName.listOf(message(many))).hasSize(ServedName.MAX_NAMES);
+        assertThat(read(message(many))).hasSize(ServedName.MAX_NAMES);
     }
 }

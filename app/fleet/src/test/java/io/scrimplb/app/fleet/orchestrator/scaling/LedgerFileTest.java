@@ -46,7 +46,7 @@ class LedgerFileTest {
     void aLedgerWithAMachineOfSomebodyElseIsRefused() throws IOException {
         Files.writeString(
                 directory.resolve("orchestrator.json"),
-                "{\"ledger\": {\"machines\": [{\"name\": \"database\", \"state\": \"removing\"}]}}");
+                "{\"ledger\": {\"machines\": [{\"name\": \"database\", \"group\": \"shop\", \"state\": \"removing\"}]}}");
 
         assertThatThrownBy(() -> new LedgerFile(new StateDirectory(directory)).read())
                 .hasMessageContaining("cannot be read");

@@ -17,10 +17,10 @@ class OrchestratorTopicsTest {
 heartbeat|["blog"]
 vitals|{"capacity":true,"ready":false,"figures":{"/cpu":12.5}}
 which-names|{}
-names|[{"host":"a.test","port":443}]
+names|{"names":[{"host":"a.test","port":443}]}
 retire|["id"]
-report|{"id":{"capacity":false,"ready":true,"figures":{}}}
-beat|{"rank":"WRITER","ledger":{"term":2,"serial":7,"machines":[],"failures":{"blog":1},"balancers":["a@b"]}}""")
+report|{"by-member":{"id":{"capacity":false,"ready":true,"figures":{}}}}
+beat|{"rank":"writer","ledger":{"term":2,"serial":7,"machines":[],"failures":{"blog":1},"balancers":["a@b"]}}""")
     void eachMessageIsReadAndWrittenUnchanged(String topic, String text) {
         SimulatedNetwork network = new SimulatedNetwork();
         network.join("a", new Peers());

@@ -9,6 +9,7 @@ import io.scrimplb.app.fleet.config.OrchestratorConfig.Timing;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
+import io.scrimplb.seed.io.JsonBinding;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,13 +51,12 @@ class ScalerTest {
         for (int i = 0; i < seconds; i++) {
             now += 1_000;
             Map<String, LoadReport> reports = new HashMap<>();
-            cpu.forEach((name, value) ->
-                    reports.put(name, LoadReport.of(new LoadReport(true, true, Map.of("/cpu", value)).toJson())));
+            cpu.forEach((name, value) -> reports.put(name, new LoadReport(true, true, Map.of("/cpu", value))));
             reports.keySet().removeAll(silent);
             LoadSnapshot snapshot = new LoadSnapshot(
                     cpu.keySet().stream().map(Simulation::member).toList(), reports, Map.of(), Map.of());
             scaler.next(ledger, snapshot, true, true, now).ifPresent(step -> {
-                ledger = Ledger.of(step.ledger().toJson());
+                ledger = JsonBinding.STANDARD.fromTree(JsonBinding.STANDARD.toTree(step.ledger()), Ledger.class);
                 step.event().ifPresent(event -> events.add(event.kind() + ": " + event.message()));
                 step.call().ifPresent(call -> {
                     calls.add(call);
