@@ -1,5 +1,8 @@
 package io.scrimplb.app.monitoring.alert;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.core.process.Problem;
 
 /**
@@ -15,8 +18,8 @@ record Finding(
         String object,
         Problem.Severity severity,
         String summary,
-        String message,
-        String reporter) {
+        @JsonInclude(NON_DEFAULT) String message,
+        @JsonInclude(NON_DEFAULT) String reporter) {
     Finding(
             IncidentKind kind,
             String subject,

@@ -1,12 +1,10 @@
 package io.scrimplb.app.monitoring.alert;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.seed.io.JsonTrees;
-import java.time.DateTimeException;
+import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.seed.io.JsonBindingException;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
@@ -15,16 +13,20 @@ import java.util.Map;
 /**
  * The state of an incident, as load balancers exchange it.
  *
- * @param finding the message is empty
+ * @param finding its message is dropped
  * @param seen whether that load balancer sees it now
  * @param since when it began
  * @param over the beginning of the last such incident whose end was reported; {@link Instant#EPOCH} if there is none
  */
-record SharedIncident(Finding finding, State state, boolean seen, Instant since, Instant over) {
+record SharedIncident(@JsonUnwrapped Finding finding, State state, boolean seen, Instant since, Instant over) {
     /** Further incidents are left out, and may then be reported by several load balancers. */
     private static final int MAX_MESSAGE_CHARS = 60_000;
 
-    private static final JsonTrees JSON = new JsonTrees();
+    /** The file of open incidents has the names of the constants in upper case. */
+    private static final JsonBinding BINDING = JsonBinding.STANDARD
+            .with(IncidentKind.class, String.class, IncidentKind::name, IncidentKind::valueOf)
+            .with(Problem.Severity.class, String.class, Problem.Severity::name, Problem.Severity::valueOf)
+            .with(State.class, String.class, State::name, State::valueOf);
 
     static final Codec<Collection<SharedIncident>> CODEC =
             new Codec<>(SharedIncident::write, text -> read(text).values());
@@ -40,6 +42,10 @@ record SharedIncident(Finding finding, State state, boolean seen, Instant since,
         TOLD
     }
 
+    SharedIncident {
+        finding = finding.with("");
+    }
+
     /** See {@link Finding#from}. */
     SharedIncident from(String member) {
         return new SharedIncident(finding.from(member), state, seen, since, over);
@@ -49,20 +55,7 @@ record SharedIncident(Finding finding, State state, boolean seen, Instant since,
     static String write(Collection<SharedIncident> incidents) {
         StringBuilder message = new StringBuilder();
         for (SharedIncident incident : incidents) {
-            ObjectNode node = JSON.createObjectNode();
-            node.put("kind", incident.finding.kind().name());
-            node.put("subject", incident.finding.subject());
-            node.put("object", incident.finding.object());
-            node.put("severity", incident.finding.severity().name());
-            node.put("summary", incident.finding.summary());
-            node.put("state", incident.state.name());
-            node.put("seen", incident.seen);
-            node.put("since", incident.since.toString());
-            node.put("over", incident.over.toString());
-            if (!incident.finding.reporter().isEmpty()) {
-                node.put("reporter", incident.finding.reporter());
-            }
-            String line = node.toString();
+            String line = BINDING.toText(incident);
             if (message.length() + line.length() < MAX_MESSAGE_CHARS) {
                 message.append(line).append('\n');
             }
@@ -80,29 +73,12 @@ record SharedIncident(Finding finding, State state, boolean seen, Instant since,
         Map<String, SharedIncident> incidents = new HashMap<>();
         for (String line : message.lines().toList()) {
             try {
-                JsonNode node = JSON.readTree(line);
-                for (IncidentKind kind : IncidentKind.values()) {
-                    if (kind.name().equals(node.path("kind").asText())) {
-                        Finding finding = new Finding(
-                                kind,
-                                node.path("subject").asText(),
-                                node.path("object").asText(),
-                                Problem.Severity.valueOf(node.path("severity").asText()),
-                                node.path("summary").asText(),
-                                "",
-                                node.path("reporter").asText());
-                        incidents.put(
-                                finding.key(),
-                                new SharedIncident(
-                                        finding,
-                                        State.valueOf(node.path("state").asText()),
-                                        node.path("seen").asBoolean(),
-                                        Instant.parse(node.path("since").asText()),
-                                        Instant.parse(node.path("over").asText())));
-                    }
+                SharedIncident incident = BINDING.fromText(line, SharedIncident.class);
+                incidents.put(incident.finding().key(), incident);
+            } catch (JsonBindingException e) {
+                if (!e.field().equals("kind")) {
+                    throw e;
                 }
-            } catch (JsonProcessingException | DateTimeException e) {
-                throw new IllegalArgumentException(e);
             }
         }
         return incidents;

@@ -11,6 +11,7 @@ import io.scrimplb.app.core.process.ConnectProbe.Result;
 import io.scrimplb.app.core.process.Version;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.membership.Member;
+import io.scrimplb.seed.io.JsonBinding;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Clock;
@@ -19,10 +20,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.StringJoiner;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,7 +32,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Asks the other load balancers how they see this one: which of its ports they reach, what time it is there, and which
@@ -57,42 +56,19 @@ public final class PeerProbe implements Feature {
      */
     record Observation(String version, Duration ahead, Map<Integer, Result> ports) {}
 
-    /** On the wire: {@code ID PORT,…}. The ports of {@link #quic} are negative, so versions without HTTP/3 skip them. */
+    /** @param ports those of {@link #quic} are negative. Invalid ports, and those beyond the limit, are left out */
     private record Request(String id, List<Integer> ports) {
-        String encode() {
-            return id + " " + ports.stream().map(String::valueOf).collect(Collectors.joining(","));
-        }
-
-        static Request decode(String text) {
-            String[] words = text.split(" ", 2);
-            return new Request(
-                    words[0],
-                    Stream.of(words[1].split(",", -1))
-                            .limit(MAX_PORTS)
-                            .map(Integer::valueOf)
-                            .filter(port -> port != 0 && port >= -0xFFFF && port <= 0xFFFF)
-                            .toList());
+        Request {
+            ports = ports.stream()
+                    .limit(MAX_PORTS)
+                    .filter(port -> port != 0 && port >= -0xFFFF && port <= 0xFFFF)
+                    .toList();
         }
     }
 
-    /** On the wire: {@code ID VERSION RECEIVED SENT PORT=RESULT,…}. The times are in milliseconds since the epoch. */
-    private record Response(String id, String version, long receivedAt, long sentAt, Map<Integer, Result> ports) {
-        String encode() {
-            StringJoiner results = new StringJoiner(",");
-            ports.forEach(
-                    (port, result) -> results.add(port + "=" + result.name().toLowerCase(Locale.ROOT)));
-            return id + " " + version + " " + receivedAt + " " + sentAt + " " + results;
-        }
-
-        static Response decode(String text) {
-            String[] words = text.strip().split("[ ,=]", -1);
-            Map<Integer, Result> ports = new TreeMap<>();
-            for (int i = 4; i < words.length; i += 2) {
-                ports.put(Integer.valueOf(words[i]), Result.valueOf(words[i + 1].toUpperCase(Locale.ROOT)));
-            }
-            return new Response(words[0], words[1], Long.parseLong(words[2]), Long.parseLong(words[3]), ports);
-        }
-    }
+    /** The times are in milliseconds since the epoch. */
+    private record Response(
+            String id, String version, long receivedAt, long sentAt, SortedMap<Integer, Result> ports) {}
 
     /** @param sentAt milliseconds since the epoch */
     private record Pending(long sentAt, CompletableFuture<Observation> observation) {}
@@ -122,7 +98,7 @@ public final class PeerProbe implements Feature {
     }
 
     /**
-     * @param version of this program; without spaces
+     * @param version of this program
      * @param limit for all responses
      */
     PeerProbe(Peers peers, String version, Clock clock, Duration limit) {
@@ -130,8 +106,10 @@ public final class PeerProbe implements Feature {
         this.version = version;
         this.clock = clock;
         this.limit = limit;
-        this.requests = peers.topic("doctor-ask", new Codec<>(Request::encode, Request::decode));
-        this.responses = peers.topic("doctor-answer", new Codec<>(Response::encode, Response::decode));
+        this.requests = peers.topic("doctor-ask", Codec.of(Request.class));
+        JsonBinding portsAsKeys =
+                JsonBinding.STANDARD.with(Integer.class, String.class, Object::toString, Integer::valueOf);
+        this.responses = peers.topic("doctor-answer", Codec.of(portsAsKeys, Response.class));
     }
 
     @Override
@@ -164,9 +142,7 @@ public final class PeerProbe implements Feature {
                 Pending request = new Pending(clock.millis(), new CompletableFuture<>());
                 sent.put(other, request);
                 pending.put(key(id, other), request);
-                requests.send(
-                        other.id(),
-                        new Request(id, ports.stream().limit(MAX_PORTS).toList()));
+                requests.send(other.id(), new Request(id, List.copyOf(ports)));
             }
             List<PeerResult> peerResults = new ArrayList<>();
             sent.forEach((other, request) -> peerResults.add(new PeerResult(other.name(), await(request, deadline))));
@@ -203,7 +179,7 @@ public final class PeerProbe implements Feature {
         List<InetSocketAddress> wanted = byTcp.getOrDefault(true, List.of());
         // At the same time, because a firewall makes each of the two wait for its whole limit.
         var byQuic = Worker.callOnce("check-quic", () -> QuicProbe.ask(byTcp.getOrDefault(false, List.of()), CONNECT));
-        Map<Integer, Result> results = new LinkedHashMap<>();
+        SortedMap<Integer, Result> results = new TreeMap<>();
         ConnectProbe.connect(wanted, CONNECT).forEach((address, result) -> results.put(address.getPort(), result));
         try {
             byQuic.get().forEach((address, result) -> results.put(quic(address.getPort()), result));

@@ -65,10 +65,14 @@ class PortCheckTest {
 
         own.probe(List.of(port, closed));
 
+        String results = (port < closed ? "'%1$d':'open','%2$d':'refused'" : "'%2$d':'refused','%1$d':'open'")
+                .formatted(port, closed);
         assertThat(sent)
+                .map(text -> text.replace('"', '\''))
                 .containsExactly(
-                        "doctor-ask: 1 " + port + "," + closed,
-                        "doctor-answer: 1 1.0 17 17 " + port + "=open," + closed + "=refused");
+                        "doctor-ask: {'id':'1','ports':[" + port + "," + closed + "]}",
+                        "doctor-answer: {'id':'1','version':'1.0','received-at':17,'sent-at':17,'ports':{" + results
+                                + "}}");
     }
 
     @Test
@@ -132,7 +136,14 @@ class PortCheckTest {
 
     @Test
     void ignoresQuestionsAndAnswersThatMakeNoSense() {
-        for (String content : List.of("", " ", "x", "z 0,65536,x,-1", "z " + "80,".repeat(30_000))) {
+        String request = "{\"id\":\"z\",\"ports\":[";
+        for (String content : List.of(
+                "",
+                " ",
+                "x",
+                request + "0,65536,-65536]}",
+                request + "\"x\"]}",
+                request + "80,".repeat(30_000) + "80]}")) {
             network.send(new SimulatedNetwork.Message("lb-a", "lb-b", "doctor-ask", content));
             network.send(new SimulatedNetwork.Message("lb-a", "lb-b", "doctor-answer", content));
         }
