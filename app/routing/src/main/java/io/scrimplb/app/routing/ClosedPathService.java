@@ -1,7 +1,9 @@
 package io.scrimplb.app.routing;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
@@ -21,12 +23,11 @@ import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.app.routing.registry.Rivals;
 import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.wire.ClaimsJson;
-import io.scrimplb.seed.io.JsonTrees;
-import java.io.IOException;
+import io.scrimplb.seed.io.JsonBinding;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +59,54 @@ public final class ClosedPathService implements Feature {
      */
     private record Part(long version, int total, List<ClosedPath> entries) {}
 
+    /**
+     * An entry as it is written to the file and to messages.
+     *
+     * @param rights empty if they are unlimited
+     */
+    private record Line(
+            String name,
+            long stamp,
+            boolean removed,
+            Optional<Claims> rights,
+            @JsonUnwrapped Rivals rivals,
+            @JsonProperty(required = true) List<ClosedPath.Place> places) {
+        private static final JsonBinding BINDING = JsonBinding.STANDARD
+                .with(
+                        Claims.class,
+                        JsonNode.class,
+                        Line::toJson,
+                        json -> ClaimsJson.read(json).orElseThrow())
+                .with(
+                        ApplicationProtocol.class,
+                        Boolean.class,
+                        protocol -> protocol == ApplicationProtocol.TLS,
+                        tls -> tls ? ApplicationProtocol.TLS : ApplicationProtocol.HTTP);
+
+        static String write(ClosedPath entry) {
+            Optional<Claims> limited = Optional.of(entry.rights()).filter(rights -> !rights.unlimited());
+            return BINDING.toText(new Line(
+                    entry.name(), entry.stampMillis(), entry.removed(), limited, entry.rivals(), entry.places()));
+        }
+
+        static ClosedPath read(String text) {
+            Line line = BINDING.fromText(text, Line.class);
+            return new ClosedPath(
+                    line.name,
+                    line.rights.orElse(Claims.UNLIMITED),
+                    line.places,
+                    line.stamp,
+                    line.removed,
+                    line.rivals);
+        }
+
+        private static JsonNode toJson(Claims rights) {
+            ObjectNode json = JsonNodeFactory.instance.objectNode();
+            ClaimsJson.write(rights, json);
+            return json;
+        }
+    }
+
     /** How many entries of a version of another load balancer's list have not arrived yet. */
     private record Progress(long version, int missing) {}
 
@@ -66,7 +115,7 @@ public final class ClosedPathService implements Feature {
     private final Peers peers;
     private final Worker worker;
     private final SavedState file;
-    private final JsonTrees json = new JsonTrees();
+
     private final Topic<Long> questions;
     private final Topic<Part> answers;
     private final Replicator<List<ClosedPath>> removals;
@@ -239,62 +288,11 @@ public final class ClosedPathService implements Feature {
 
     /** One JSON object in each line. */
     private String text(List<ClosedPath> entries) {
-        return entries.stream().map(entry -> json.text(write(entry)) + '\n').collect(Collectors.joining());
+        return entries.stream().map(entry -> Line.write(entry) + '\n').collect(Collectors.joining());
     }
 
-    private ObjectNode write(ClosedPath entry) {
-        ObjectNode root = json.createObjectNode()
-                .put("name", entry.name())
-                .put("stamp", entry.stampMillis())
-                .put("removed", entry.removed());
-        if (!entry.rights().unlimited()) {
-            ClaimsJson.write(entry.rights(), root.putObject("rights"));
-        }
-        if (!entry.rivals().equals(Rivals.NONE)) {
-            entry.rivals().waiting().forEach(root.putArray("waiting")::add);
-            entry.rivals().earlier().forEach(root.putArray("earlier")::add);
-        }
-        ArrayNode places = root.putArray("places");
-        for (ClosedPath.Place place : entry.places()) {
-            ObjectNode written = places.addObject()
-                    .put("tls", place.protocol() == ApplicationProtocol.TLS)
-                    .put("port", place.listenPort())
-                    .put("static", place.permitted());
-            place.domains().forEach(written.putArray("domains")::add);
-            place.paths().forEach(written.putArray("paths")::add);
-        }
-        return root;
-    }
-
-    private List<ClosedPath> parse(String text) throws IOException {
-        List<ClosedPath> entries = new ArrayList<>();
-        for (String line : text.lines().toList()) {
-            JsonNode root = json.readTree(line);
-            entries.add(new ClosedPath(
-                    root.required("name").asText(),
-                    ClaimsJson.read(root.get("rights")).orElseThrow(),
-                    root.required("places")
-                            .valueStream()
-                            .map(ClosedPathService::place)
-                            .toList(),
-                    root.required("stamp").asLong(),
-                    root.path("removed").asBoolean(),
-                    new Rivals(texts(root.path("waiting")), texts(root.path("earlier")))));
-        }
-        return entries;
-    }
-
-    private static ClosedPath.Place place(JsonNode place) {
-        return new ClosedPath.Place(
-                place.path("tls").asBoolean() ? ApplicationProtocol.TLS : ApplicationProtocol.HTTP,
-                place.hasNonNull("port") ? place.path("port").asInt() : null,
-                texts(place.required("domains")),
-                texts(place.required("paths")),
-                place.path("static").asBoolean());
-    }
-
-    private static List<String> texts(JsonNode array) {
-        return array.valueStream().map(JsonNode::asText).toList();
+    private List<ClosedPath> parse(String text) {
+        return text.lines().map(Line::read).toList();
     }
 
     @Override

@@ -1,5 +1,9 @@
 package io.scrimplb.app.routing.registry;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.ALWAYS;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
@@ -51,11 +55,14 @@ public record ClosedPath(
      * @param permitted whether they are those of a static backend, which needs no permission
      */
     public record Place(
-            ApplicationProtocol protocol,
-            @Nullable Integer listenPort,
-            List<String> domains,
-            List<String> paths,
-            boolean permitted) {
+            @JsonProperty("tls") ApplicationProtocol protocol,
+
+            @JsonProperty("port") @JsonInclude(ALWAYS) @Nullable
+            Integer listenPort,
+
+            @JsonProperty(required = true) List<String> domains,
+            @JsonProperty(required = true) List<String> paths,
+            @JsonProperty("static") boolean permitted) {
         public Place {
             protocol = protocol.isHttp() ? ApplicationProtocol.HTTP : protocol;
             domains = domains.stream().sorted().toList();

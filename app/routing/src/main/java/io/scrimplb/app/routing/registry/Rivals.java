@@ -1,5 +1,8 @@
 package io.scrimplb.app.routing.registry;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.routing.rollout.RolloutState;
 import java.util.Collection;
 import java.util.List;
@@ -17,7 +20,9 @@ import java.util.stream.Stream;
  *     was left out. They do not get its routes
  * @param earlier names of the applications of other tenants that had one of its routes before it. They keep that route
  */
-public record Rivals(List<String> waiting, List<String> earlier) {
+public record Rivals(
+        @JsonInclude(NON_DEFAULT) List<String> waiting,
+        @JsonInclude(NON_DEFAULT) List<String> earlier) {
     public static final Rivals NONE = new Rivals(List.of(), List.of());
 
     /** Entries in each list. Further ones are not recorded. */

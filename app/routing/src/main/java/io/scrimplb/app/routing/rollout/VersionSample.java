@@ -12,6 +12,11 @@ import io.scrimplb.proxy.telemetry.LatencyDistribution;
 public record VersionSample(long requests, long failures, LatencyDistribution latencies) {
     public static final VersionSample EMPTY = new VersionSample(0, 0, new LatencyDistribution());
 
+    public VersionSample {
+        requests = Math.max(0, requests);
+        failures = Math.max(0, failures);
+    }
+
     public VersionSample plus(VersionSample other) {
         LatencyDistribution sum = new LatencyDistribution();
         sum.add(latencies);

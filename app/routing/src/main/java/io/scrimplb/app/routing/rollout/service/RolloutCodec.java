@@ -1,21 +1,21 @@
 package io.scrimplb.app.routing.rollout.service;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.routing.rollout.RolloutMessage;
+import io.scrimplb.app.routing.rollout.RolloutMessage.Reach;
 import io.scrimplb.app.routing.rollout.RolloutState;
 import io.scrimplb.app.routing.rollout.RolloutState.Mark;
-import io.scrimplb.app.routing.rollout.VersionSample;
 import io.scrimplb.proxy.telemetry.LatencyDistribution;
-import io.scrimplb.seed.io.JsonTrees;
-import java.util.ArrayList;
+import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.seed.io.JsonBindingException;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Writes messages about roll-outs as JSON, one to a line, and reads them. A reader skips lines that it does not understand. A change that older
@@ -24,122 +24,102 @@ import java.util.TreeMap;
 final class RolloutCodec {
     private static final int FORMAT = 1;
 
-    private final JsonTrees json = new JsonTrees();
+    /** The file has the names of the constants in upper case. */
+    private static final JsonBinding BINDING = JsonBinding.STANDARD
+            .with(ApplicationVersion.class, String.class, ApplicationVersion::text, ApplicationVersion::of)
+            .with(LatencyDistribution.class, Buckets.class, Buckets::of, Buckets::toDistribution)
+            .with(Mark.Kind.class, String.class, Mark.Kind::name, Mark.Kind::valueOf)
+            .with(Reach.class, String.class, Reach::name, Reach::valueOf);
 
-    /** One line without its end, of some hundred characters. With all marks, it has about ten thousand. */
-    String write(RolloutMessage message) {
-        RolloutState state = message.state();
-        ObjectNode line = json.createObjectNode()
-                .put("v", FORMAT)
-                .put("application", message.application())
-                .put("decided-at", state.decidedAt())
-                .put("current", state.choice().version().text())
-                .put("chosen-at", state.choice().at())
-                .put("since", state.choice().since())
-                .put("canary", state.step().canary().text())
-                .put("step", state.step().passed())
-                .put("step-at", state.step().at());
-        write(state.marks(), line.putArray("marks"));
-        write(state.rollBacks(), line.putArray("roll-backs"));
-        ArrayNode serving = line.put("reach", message.reach().name()).putArray("serving");
-        message.serving().forEach(version -> serving.add(version.text()));
-        message.evidence().ifPresent(evidence -> {
-            ObjectNode seen =
-                    line.putObject("evidence").put("version", evidence.version().text());
-            seen.put("fit", evidence.fit());
-            write(evidence.current(), seen.putObject("current"));
-            write(evidence.canary(), seen.putObject("canary"));
-        });
-        return json.text(line);
-    }
-
-    private static void write(SortedMap<ApplicationVersion, Mark> marks, ArrayNode to) {
-        marks.forEach((version, mark) -> to.addObject()
-                .put("version", version.text())
-                .put("kind", mark.kind().name())
-                .put("why", mark.why())
-                .put("at", mark.at())
-                .put("automatic", mark.automatic()));
-    }
-
-    private static void write(VersionSample sample, ObjectNode to) {
-        to.put("requests", sample.requests()).put("failures", sample.failures());
-        ArrayNode latencies = to.putArray("latencies");
-        for (int bucket = 0; bucket < LatencyDistribution.BUCKETS; bucket++) {
-            latencies.add(sample.latencies().count(bucket));
+    private record Line(
+            @JsonProperty("v") int format,
+            String application,
+            long decidedAt,
+            ApplicationVersion current,
+            long chosenAt,
+            long since,
+            ApplicationVersion canary,
+            int step,
+            long stepAt,
+            List<MarkedVersion> marks,
+            List<MarkedVersion> rollBacks,
+            Reach reach,
+            List<ApplicationVersion> serving,
+            Optional<RolloutMessage.Evidence> evidence) {
+        RolloutMessage toMessage() {
+            RolloutState state = new RolloutState(
+                    Math.max(0, decidedAt),
+                    new RolloutState.Choice(current, chosenAt, Math.max(0, since)),
+                    new RolloutState.Step(canary, Math.max(0, step), stepAt),
+                    MarkedVersion.toMap(marks),
+                    MarkedVersion.toMap(rollBacks));
+            return new RolloutMessage(application, state, serving, reach, evidence);
         }
     }
 
-    List<RolloutMessage> read(String lines) {
-        return lines.lines().flatMap(line -> message(line).stream()).toList();
+    private record MarkedVersion(
+            ApplicationVersion version, @JsonUnwrapped Mark mark) {
+        static List<MarkedVersion> listOf(SortedMap<ApplicationVersion, Mark> marks) {
+            return marks.entrySet().stream()
+                    .map(entry -> new MarkedVersion(entry.getKey(), entry.getValue()))
+                    .toList();
+        }
+
+        static SortedMap<ApplicationVersion, Mark> toMap(List<MarkedVersion> list) {
+            SortedMap<ApplicationVersion, Mark> marks = new TreeMap<>();
+            list.forEach(marked -> marks.put(marked.version(), marked.mark()));
+            return marks;
+        }
     }
 
-    private Optional<RolloutMessage> message(String text) {
-        try {
-            JsonNode line = json.readTree(text);
-            if (line.path("v").asInt() != FORMAT || !line.path("application").isTextual()) {
-                return Optional.empty();
+    private record Buckets(List<Long> counts) {
+        static Buckets of(LatencyDistribution latencies) {
+            return new Buckets(IntStream.range(0, LatencyDistribution.BUCKETS)
+                    .mapToObj(latencies::count)
+                    .toList());
+        }
+
+        LatencyDistribution toDistribution() {
+            LatencyDistribution latencies = new LatencyDistribution();
+            for (int bucket = 0; bucket < Math.min(counts.size(), LatencyDistribution.BUCKETS); bucket++) {
+                latencies.add(bucket, Math.max(0, counts.get(bucket)));
             }
-            List<ApplicationVersion> serving = new ArrayList<>();
-            line.path("serving").forEach(version -> serving.add(ApplicationVersion.of(version.asText())));
-            JsonNode seen = line.path("evidence");
-            return Optional.of(new RolloutMessage(
-                    line.path("application").asText(),
-                    state(line),
-                    serving,
-                    RolloutMessage.Reach.valueOf(line.path("reach").asText("UNKNOWN")),
-                    seen.isObject()
-                            ? Optional.of(new RolloutMessage.Evidence(
-                                    version(seen, "version"),
-                                    sample(seen.path("current")),
-                                    sample(seen.path("canary")),
-                                    seen.path("fit").asBoolean()))
-                            : Optional.empty()));
-        } catch (JsonProcessingException | IllegalArgumentException notUnderstood) {
-            return Optional.empty();
+            return latencies;
         }
     }
 
-    private static RolloutState state(JsonNode line) {
-        return new RolloutState(
-                count(line.path("decided-at")),
-                new RolloutState.Choice(
-                        version(line, "current"), line.path("chosen-at").asLong(), count(line.path("since"))),
-                new RolloutState.Step(
-                        version(line, "canary"),
-                        Math.max(0, line.path("step").asInt()),
-                        line.path("step-at").asLong()),
-                marks(line.path("marks")),
-                marks(line.path("roll-backs")));
+    private RolloutCodec() {}
+
+    /** Returns one line without its end, of some hundred characters. With all marks, it has about ten thousand. */
+    static String write(RolloutMessage message) {
+        RolloutState state = message.state();
+        return BINDING.toText(new Line(
+                FORMAT,
+                message.application(),
+                state.decidedAt(),
+                state.choice().version(),
+                state.choice().at(),
+                state.choice().since(),
+                state.step().canary(),
+                state.step().passed(),
+                state.step().at(),
+                MarkedVersion.listOf(state.marks()),
+                MarkedVersion.listOf(state.rollBacks()),
+                message.reach(),
+                message.serving(),
+                message.evidence()));
     }
 
-    private static SortedMap<ApplicationVersion, Mark> marks(JsonNode list) {
-        SortedMap<ApplicationVersion, Mark> marks = new TreeMap<>();
-        list.forEach(json -> marks.put(version(json, "version"), mark(json)));
-        return marks;
+    static List<RolloutMessage> read(String lines) {
+        return lines.lines().flatMap(RolloutCodec::readLine).toList();
     }
 
-    private static Mark mark(JsonNode json) {
-        return new Mark(
-                Mark.Kind.valueOf(json.path("kind").asText()),
-                json.path("why").asText(),
-                json.path("at").asLong(),
-                json.path("automatic").asBoolean());
-    }
-
-    private static ApplicationVersion version(JsonNode object, String field) {
-        return ApplicationVersion.of(object.path(field).asText());
-    }
-
-    private static VersionSample sample(JsonNode sample) {
-        LatencyDistribution latencies = new LatencyDistribution();
-        for (int bucket = 0; bucket < LatencyDistribution.BUCKETS; bucket++) {
-            latencies.add(bucket, count(sample.path("latencies").path(bucket)));
+    private static Stream<RolloutMessage> readLine(String text) {
+        try {
+            Line line = BINDING.fromText(text, Line.class);
+            return line.format() == FORMAT ? Stream.of(line.toMessage()) : Stream.empty();
+        } catch (JsonBindingException notUnderstood) {
+            return Stream.empty();
         }
-        return new VersionSample(count(sample.path("requests")), count(sample.path("failures")), latencies);
-    }
-
-    private static long count(JsonNode number) {
-        return Math.max(0, number.asLong());
     }
 }

@@ -69,7 +69,6 @@ public final class RolloutService implements Feature {
     }
 
     private final RegistryAccess control;
-    private final RolloutCodec codec = new RolloutCodec();
     private final Worker worker;
     private final LongSupplier nanoTime;
     private final Peers peers;
@@ -284,14 +283,16 @@ public final class RolloutService implements Feature {
 
     private String encode(Batch batch) {
         return batch.signal()
-                + batch.rollouts().stream().map(one -> codec.write(one) + '\n').collect(Collectors.joining());
+                + batch.rollouts().stream()
+                        .map(one -> RolloutCodec.write(one) + '\n')
+                        .collect(Collectors.joining());
     }
 
     private Batch decode(String text) throws IOException {
         if (text.equals(ASK) || text.equals(END)) {
             return new Batch(List.of(), text);
         }
-        List<RolloutMessage> all = codec.read(text);
+        List<RolloutMessage> all = RolloutCodec.read(text);
         if (all.isEmpty()) {
             throw new IOException("no line is a roll-out");
         }

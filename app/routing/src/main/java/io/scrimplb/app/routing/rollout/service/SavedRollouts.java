@@ -18,7 +18,6 @@ public final class SavedRollouts {
 
     private final SavedState file;
     private final ClusterMark cluster;
-    private final RolloutCodec codec = new RolloutCodec();
 
     private List<RolloutMessage> written = List.of();
     private CompletableFuture<Optional<String>> result = CompletableFuture.completedFuture(Optional.empty());
@@ -32,7 +31,7 @@ public final class SavedRollouts {
 
     List<RolloutMessage> read() {
         String[] parts = file.read(all -> all).orElse("").split("\n", 2);
-        written = parts.length == 2 && cluster.isSameCluster(parts[0]) ? codec.read(parts[1]) : List.of();
+        written = parts.length == 2 && cluster.isSameCluster(parts[0]) ? RolloutCodec.read(parts[1]) : List.of();
         return written;
     }
 
@@ -56,7 +55,7 @@ public final class SavedRollouts {
         decidedFirst.sort(Comparator.comparingLong(message -> -message.state().decidedAt()));
         for (RolloutMessage message : decidedFirst) {
             if (text.length() < MAX_CHARS) {
-                text.append(codec.write(message)).append('\n');
+                text.append(RolloutCodec.write(message)).append('\n');
             }
         }
         return text.toString();

@@ -52,16 +52,10 @@ class SavedRolloutsTest {
 
     @Test
     void linesThatAreNotUnderstoodAreSkipped() {
-        String good = new RolloutCodec().write(MESSAGE);
+        String good = RolloutCodec.write(MESSAGE);
 
-        assertThat(new RolloutCodec()
-                        .read(String.join(
-                                "\n",
-                                "{",
-                                "[]",
-                                good.replace("HELD", "LATER"),
-                                good.replace("\"v\":1", "\"v\":2"),
-                                good)))
+        assertThat(RolloutCodec.read(String.join(
+                        "\n", "{", "[]", good.replace("HELD", "LATER"), good.replace("\"v\":1", "\"v\":2"), good)))
                 .containsExactly(MESSAGE);
     }
 
@@ -69,11 +63,10 @@ class SavedRolloutsTest {
     void evidenceReachesTheOtherLoadBalancers() {
         LatencyDistribution latencies = new LatencyDistribution();
         latencies.add(30, 9);
-        RolloutCodec codec = new RolloutCodec();
         RolloutMessage.Evidence sent =
                 new RolloutMessage.Evidence(NEW, VersionSample.EMPTY, new VersionSample(10, 1, latencies), true);
 
-        VersionSample canary = codec.read(codec.write(new RolloutMessage(
+        VersionSample canary = RolloutCodec.read(RolloutCodec.write(new RolloutMessage(
                         "catalog", STATE, List.of(), RolloutMessage.Reach.UNKNOWN, Optional.of(sent))))
                 .get(0)
                 .evidence()
