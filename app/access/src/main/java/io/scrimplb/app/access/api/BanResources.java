@@ -2,7 +2,6 @@ package io.scrimplb.app.access.api;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.access.abuse.Ban;
 import io.scrimplb.app.access.abuse.Bans;
@@ -14,9 +13,11 @@ import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.api.ReplicatedReply;
 import io.scrimplb.app.core.api.RevisionJson;
 import io.scrimplb.app.core.config.TokenFlags;
+import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -35,6 +36,23 @@ public final class BanResources {
     private static final int MAX_PAGE = 1_000;
 
     private static final int WAIT_SECONDS = 15;
+
+    /**
+     * A part of the list of bans.
+     *
+     * @param operator number of all bans by operators
+     * @param automatic number of all automatic bans
+     * @param next the value of the parameter {@code after} for the next page; empty on the last page
+     */
+    public record Page(long operator, long automatic, List<Row> bans, Optional<String> next) {}
+
+    /** @param until empty if the ban lasts until it is lifted */
+    public record Row(String address, String source, Instant since, Optional<Instant> until) {
+        static Row of(Ban ban) {
+            return new Row(
+                    ban.network().toString(), ban.automatic() ? "automatic" : "operator", ban.since(), ban.until());
+        }
+    }
 
     private final Bans bans;
     private final JsonTrees json = new JsonTrees();
@@ -68,19 +86,12 @@ public final class BanResources {
             return Reply.text(400, String.valueOf(e.getMessage()));
         }
         List<Ban> page = address.map(bans::covering).orElseGet(() -> bans.page(after, most));
-        ObjectNode answer =
-                json.createObjectNode().put("operator", bans.count(false)).put("automatic", bans.count(true));
-        ArrayNode list = answer.putArray("bans");
-        for (Ban ban : page) {
-            ObjectNode row = list.addObject().put("address", ban.network().toString());
-            row.put("source", ban.automatic() ? "automatic" : "operator")
-                    .put("since", ban.since().toString());
-            ban.until().ifPresent(end -> row.put("until", end.toString()));
-        }
-        if (address.isEmpty() && most > 0 && page.size() >= most) {
-            answer.put("next", page.get(page.size() - 1).network().toString());
-        }
-        return RevisionJson.reply(200, answer);
+        Optional<String> next = address.isEmpty() && most > 0 && page.size() >= most
+                ? Optional.of(page.get(page.size() - 1).network().toString())
+                : Optional.empty();
+        Page answer = new Page(
+                bans.count(false), bans.count(true), page.stream().map(Row::of).toList(), next);
+        return RevisionJson.reply(200, JsonBinding.STANDARD.toTree(answer));
     }
 
     private Reply change(AdminRequest request, boolean banning) throws IOException {

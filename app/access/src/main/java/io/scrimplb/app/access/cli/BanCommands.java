@@ -16,12 +16,14 @@ import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.seed.io.JsonBinding;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -159,32 +161,30 @@ public record BanCommands(CommandContext context) {
 
     /** Page by page, because the whole list may not fit into the memory of a command. */
     private void print(ProcessApi process, String query, boolean json) {
-        JsonNode page = process.get(BANS + query);
+        BanResources.Page page = process.get(BANS + query, BanResources.Page.class);
         StringBuilder text = new StringBuilder(
                 json
                         ? "{\"bans\": ["
-                        : page.path("bans").isEmpty()
-                                ? "No bans.\n"
-                                : ROW.formatted("ADDRESS", "SOURCE", "SINCE", "UNTIL"));
+                        : page.bans().isEmpty() ? "No bans.\n" : ROW.formatted("ADDRESS", "SOURCE", "SINCE", "UNTIL"));
         String separator = "\n";
         while (true) {
-            for (JsonNode ban : page.path("bans")) {
+            for (BanResources.Row ban : page.bans()) {
                 text.append(
                         json
-                                ? separator + ban
+                                ? separator + JsonBinding.STANDARD.toText(ban)
                                 : ROW.formatted(
-                                        ban.path("address").asText(),
-                                        ban.path("source").asText(),
-                                        ban.path("since").asText(),
-                                        ban.path("until").asText("unban")));
+                                        ban.address(),
+                                        ban.source(),
+                                        ban.since(),
+                                        ban.until().map(Instant::toString).orElse("unban")));
                 separator = ",\n";
             }
             context.out().print(text);
             text.setLength(0);
-            if (!page.has("next")) {
+            if (page.next().isEmpty()) {
                 break;
             }
-            page = process.get(BANS + "?after=" + page.path("next").asText());
+            page = process.get(BANS + "?after=" + page.next().get(), BanResources.Page.class);
         }
         context.out().print(json ? "\n]}\n" : "");
         context.out().flush();

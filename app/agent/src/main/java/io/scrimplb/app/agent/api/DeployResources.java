@@ -2,7 +2,6 @@ package io.scrimplb.app.agent.api;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.announce.ApplicationChanges;
 import io.scrimplb.app.agent.deploy.DeployRefused;
 import io.scrimplb.app.agent.deploy.DeployRequest;
@@ -17,6 +16,7 @@ import io.scrimplb.app.core.config.ApplicationTarget;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -46,6 +47,17 @@ public final class DeployResources {
 
     /** No step of a deploy may take longer. */
     public static final ScalarType<Duration> LIMIT = ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1));
+
+    /**
+     * The answer to {@code GET /api/v1/deploys}.
+     *
+     * @param applications names of the applications that can be deployed here
+     * @param running names of those with a deploy in progress
+     */
+    public record Listing(SortedSet<String> applications, SortedSet<String> running) {}
+
+    /** Has the form in which load balancers answer a decision about a version. */
+    private record Decision(String message, List<String> effects) {}
 
     private final Deploys deploys;
     private final ApplicationChanges changes;
@@ -74,11 +86,8 @@ public final class DeployResources {
                         request -> resources.decide(request, false)));
     }
 
-    private Reply applications() throws IOException {
-        ObjectNode answer = json.createObjectNode();
-        new TreeSet<>(deploys.applications()).forEach(answer.putArray("applications")::add);
-        new TreeSet<>(deploys.deploying()).forEach(answer.putArray("running")::add);
-        return Reply.json(200, json.writeValueAsBytes(answer));
+    private Reply applications() {
+        return ok(new Listing(new TreeSet<>(deploys.applications()), new TreeSet<>(deploys.deploying())));
     }
 
     private Reply begin(AdminRequest request) throws IOException {
@@ -96,7 +105,7 @@ public final class DeployResources {
         if (refusal.isPresent()) {
             return refusal.get();
         }
-        return answer(deploys.begin(request.variable("name"), wanted), this::status);
+        return answer(deploys.begin(request.variable("name"), wanted), DeployResources::ok);
     }
 
     /** A new target is published as one of {@code scrimp add} is, so the same rules hold. */
@@ -150,16 +159,11 @@ public final class DeployResources {
         if (signal.isEmpty() || id.isEmpty()) {
             return Reply.text(400, "name the deploy with id; signal is alive, succeeded, failed or aborted");
         }
-        return answer(deploys.renew(request.variable("name"), id.get(), signal.get()), this::status);
+        return answer(deploys.renew(request.variable("name"), id.get(), signal.get()), DeployResources::ok);
     }
 
-    private Reply status(DeployStatus status) {
-        ObjectNode answer = json.createObjectNode()
-                .put("id", status.id())
-                .put("state", status.state().label())
-                .put("detail", status.detail());
-        status.lines().forEach(answer.putArray("lines")::add);
-        return Reply.json(200, json.text(answer).getBytes(StandardCharsets.UTF_8));
+    private static Reply ok(Record answer) {
+        return Reply.json(200, JsonBinding.STANDARD.toText(answer).getBytes(StandardCharsets.UTF_8));
     }
 
     private Reply decide(AdminRequest request, boolean promote) throws IOException {
@@ -174,15 +178,11 @@ public final class DeployResources {
                 this::decided);
     }
 
-    /** In the form in which load balancers answer a decision about a version. */
     private Reply decided(DeployStatus status) {
         String result = status.lines().get(status.lines().size() - 1);
-        if (status.state() == DeployStatus.State.FAILED) {
-            return Reply.text(409, result);
-        }
-        ObjectNode answer = json.createObjectNode().put("message", result);
-        status.warnings().forEach(answer.putArray("effects")::add);
-        return Reply.json(200, json.text(answer).getBytes(StandardCharsets.UTF_8));
+        return status.state() == DeployStatus.State.FAILED
+                ? Reply.text(409, result)
+                : ok(new Decision(result, status.warnings()));
     }
 
     private static Reply answer(CompletableFuture<DeployStatus> result, Function<DeployStatus, Reply> reply)

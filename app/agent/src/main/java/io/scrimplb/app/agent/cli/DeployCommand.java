@@ -1,6 +1,5 @@
 package io.scrimplb.app.agent.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.api.DeployResources;
@@ -169,11 +168,12 @@ public final class DeployCommand implements Callable<Integer> {
         Set<String> known = new TreeSet<>();
         List<AdminClient> owners = new ArrayList<>();
         for (AdminClient process : search.all()) {
-            for (JsonNode one : new ProcessApi(process).get(DEPLOYS).path("applications")) {
-                known.add(one.asText());
-                if (one.asText().equals(name)) {
-                    owners.add(process);
-                }
+            Set<String> applications = new ProcessApi(process)
+                    .get(DEPLOYS, DeployResources.Listing.class)
+                    .applications();
+            known.addAll(applications);
+            if (applications.contains(name)) {
+                owners.add(process);
             }
         }
         if (owners.isEmpty()) {

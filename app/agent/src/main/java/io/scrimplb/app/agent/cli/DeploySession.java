@@ -7,6 +7,7 @@ import io.scrimplb.app.core.cli.AdminClient.Reply;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.Terminal;
 import io.scrimplb.app.core.cli.TextTable;
 import io.scrimplb.seed.io.IoErrorText;
@@ -35,7 +36,7 @@ final class DeploySession {
     private final AdminClient process;
     private final String renewal;
     private final long startNanos = System.nanoTime();
-    private JsonNode status;
+    private DeployStatus status;
     private int shownLines;
     private String shownDetail = "";
     private volatile boolean ended;
@@ -44,8 +45,8 @@ final class DeploySession {
     DeploySession(CommandContext context, AdminClient process, String resource, JsonNode begun) {
         this.context = context;
         this.process = process;
-        this.renewal = resource + "/renew?id=" + begun.path("id").asText() + "&signal=";
-        this.status = begun;
+        this.status = ProcessApi.bind(begun, DeployStatus.class);
+        this.renewal = resource + "/renew?id=" + status.id() + "&signal=";
     }
 
     /**
@@ -61,10 +62,8 @@ final class DeploySession {
                 awaitChange(code == ExitCode.OK ? "succeeded" : "failed");
             }
             if (is(DeployStatus.State.FAILED)) {
-                JsonNode lines = status.path("lines");
-                throw new CommandFailure(
-                        code == ExitCode.OK ? ExitCode.FAILURE : code,
-                        lines.path(lines.size() - 1).asText());
+                List<String> lines = status.lines();
+                throw new CommandFailure(code == ExitCode.OK ? ExitCode.FAILURE : code, lines.get(lines.size() - 1));
             }
             return code;
         } finally {
@@ -123,7 +122,7 @@ final class DeploySession {
                 if (!reply.ok()) {
                     throw lost(reply.text());
                 }
-                status = reply.json();
+                status = ProcessApi.bind(reply.json(), DeployStatus.class);
                 return;
             } catch (IOException e) {
                 if (System.nanoTime() - start > SILENCE.toNanos()) {
@@ -157,18 +156,18 @@ final class DeploySession {
     }
 
     private boolean is(DeployStatus.State state) {
-        return status.path("state").asText().equals(state.label());
+        return status.state() == state;
     }
 
     /** @param withDetail whether the last line of the terminal is free for the progress */
     private void show(boolean withDetail) {
-        JsonNode lines = status.path("lines");
+        List<String> lines = status.lines();
         // The reason of a failure goes to standard error.
         for (int end = lines.size() - (is(DeployStatus.State.FAILED) ? 1 : 0); shownLines < end; shownLines++) {
             showDetail("");
-            context.out().println(lines.path(shownLines).asText());
+            context.out().println(lines.get(shownLines));
         }
-        String detail = status.path("detail").asText();
+        String detail = status.detail();
         long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
         showDetail(
                 withDetail && !detail.isEmpty() ? TextTable.cut("  " + seconds + " s  " + detail, DETAIL_COLUMNS) : "");

@@ -1,17 +1,16 @@
 package io.scrimplb.app.agent.cli;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import java.io.PrintWriter;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,6 +18,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Drains a backend from a load balancer. It changes the shared configuration, so it also works while the backend is away,
@@ -30,6 +30,28 @@ final class OperatorDrain {
     private static final String DRY_RUN = "?dry-run=true";
     private static final long POLL_MILLIS = 200;
     private static final Set<String> OUT_OF_SERVICE = Set.of("draining", "disabled");
+
+    /**
+     * The fields of {@code /api/v1/applications} that matter for a drain.
+     *
+     * @param unanswered names of the load balancers whose figures are missing
+     */
+    private record Applications(List<Application> applications, List<String> unanswered) {}
+
+    private record Application(String name, List<Endpoint> endpoints) {}
+
+    /** @param loadBalancers present if only some load balancers see this state */
+    private record Endpoint(
+            String address,
+            @JsonInclude(NON_DEFAULT) String member,
+            String state,
+            @JsonInclude(NON_DEFAULT) int inFlight,
+            @JsonInclude(NON_DEFAULT) int streams,
+            Optional<JsonNode> loadBalancers) {
+        boolean isOutOfServiceEverywhere() {
+            return OUT_OF_SERVICE.contains(state) && loadBalancers.isEmpty();
+        }
+    }
 
     private final ProcessApi loadBalancer;
     private final PrintWriter out;
@@ -105,7 +127,7 @@ final class OperatorDrain {
 
     private boolean isDrainedAsAWhole(String member) {
         return loadBalancer
-                .find(CONFIG + "members/" + encoded(member))
+                .find(CONFIG + "members/" + ProcessApi.encoded(member))
                 .filter(document -> document.has("state"))
                 .isPresent();
     }
@@ -117,9 +139,9 @@ final class OperatorDrain {
     private JsonNode applyToAll(boolean undo) {
         if (undo) {
             // Some of its applications or backends may have been drained one by one.
-            for (JsonNode each : loadBalancer.get("/api/v1/applications").path("applications")) {
-                String name = each.path("name").asText();
-                if (isDrained(name, each.path("endpoints"))) {
+            for (Application each : applications().applications()) {
+                String name = each.name();
+                if (isDrained(each)) {
                     new OperatorDrain(loadBalancer, out, target, Optional.of(name), query.equals(DRY_RUN))
                             .applyTo(name, true);
                 }
@@ -134,35 +156,29 @@ final class OperatorDrain {
     }
 
     private JsonNode applyToMember(String member, boolean undo) {
-        return loadBalancer.patch(CONFIG + "members/" + encoded(member) + query, state(undo));
+        return loadBalancer.patch(CONFIG + "members/" + ProcessApi.encoded(member) + query, state(undo));
     }
 
-    private boolean isDrained(String name, JsonNode endpoints) {
-        JsonNode decided = null;
-        for (JsonNode endpoint : endpoints) {
-            if (handles.contains(endpoint.path("member").asText())) {
-                if (decided == null) {
-                    decided = loadBalancer
-                            .find(CONFIG + "applications/" + encoded(name))
-                            .map(document -> document.path("endpoints"))
-                            .orElse(MissingNode.getInstance());
-                }
-                if (decided.path(endpoint.path("address").asText()).has("state")) {
-                    return true;
-                }
-            }
-        }
-        return false;
+    private boolean isDrained(Application offered) {
+        List<Endpoint> own = ownEndpoints(offered).toList();
+        return !own.isEmpty()
+                && loadBalancer
+                        .find(CONFIG + "applications/" + ProcessApi.encoded(offered.name()))
+                        .map(document -> document.path("endpoints"))
+                        .filter(decided -> own.stream()
+                                .anyMatch(endpoint ->
+                                        decided.path(endpoint.address()).has("state")))
+                        .isPresent();
     }
 
     private JsonNode applyTo(String name, boolean undo) {
         ObjectNode patch = JsonNodeFactory.instance.objectNode();
         ObjectNode endpoints = patch.putObject("endpoints");
-        endpoints().forEach(endpoint -> endpoints.set(endpoint.path("address").asText(), state(undo)));
+        endpoints(applications()).forEach(endpoint -> endpoints.set(endpoint.address(), state(undo)));
         if (endpoints.isEmpty()) {
             throw new CommandFailure(ExitCode.FAILURE, target + " has no endpoint of an application " + name);
         }
-        return loadBalancer.patch(CONFIG + "applications/" + encoded(name) + query, patch);
+        return loadBalancer.patch(CONFIG + "applications/" + ProcessApi.encoded(name) + query, patch);
     }
 
     /** Null removes the value (RFC 7396). */
@@ -171,47 +187,34 @@ final class OperatorDrain {
         return undo ? state.putNull("state") : state.put("state", "draining");
     }
 
-    /** The endpoints to drain, as all load balancers see them. */
-    private List<JsonNode> endpoints() {
-        return endpoints(loadBalancer.get("/api/v1/applications"));
+    private Applications applications() {
+        return loadBalancer.get(ProcessApi.APPLICATIONS, Applications.class);
     }
 
-    private List<JsonNode> endpoints(JsonNode answer) {
-        List<JsonNode> found = new ArrayList<>();
-        for (JsonNode each : answer.path("applications")) {
-            if (application.isEmpty()
-                    || application.get().equals(each.path("name").asText())) {
-                for (JsonNode endpoint : each.path("endpoints")) {
-                    if (handles.contains(endpoint.path("member").asText())) {
-                        found.add(endpoint);
-                    }
-                }
-            }
-        }
-        return found;
+    /** Returns the endpoints to drain, as all load balancers see them. */
+    private List<Endpoint> endpoints(Applications answer) {
+        return answer.applications().stream()
+                .filter(each -> application.isEmpty() || application.get().equals(each.name()))
+                .flatMap(this::ownEndpoints)
+                .toList();
+    }
+
+    private Stream<Endpoint> ownEndpoints(Application offered) {
+        return offered.endpoints().stream().filter(endpoint -> handles.contains(endpoint.member()));
     }
 
     /** Waits until all load balancers have taken it out of service, and no request is in flight to it. */
     void await(Duration limit, boolean withStreams) throws InterruptedException {
         long start = System.nanoTime();
         while (true) {
-            JsonNode answer = loadBalancer.get("/api/v1/applications");
-            List<JsonNode> endpoints = endpoints(answer);
+            Applications answer = applications();
+            List<Endpoint> endpoints = endpoints(answer);
             int streams = withStreams
                     ? 0
-                    : endpoints.stream()
-                            .mapToInt(endpoint -> endpoint.path("streams").asInt())
-                            .sum();
-            int inFlight = endpoints.stream()
-                            .mapToInt(endpoint -> endpoint.path("in-flight").asInt())
-                            .sum()
-                    - streams;
-            boolean known = answer.path("unanswered").isEmpty();
-            // If only some load balancers see this state, the answer names them.
-            boolean applied = endpoints.stream()
-                    .allMatch(endpoint ->
-                            OUT_OF_SERVICE.contains(endpoint.path("state").asText())
-                                    && endpoint.path("load-balancers").isMissingNode());
+                    : endpoints.stream().mapToInt(Endpoint::streams).sum();
+            int inFlight = endpoints.stream().mapToInt(Endpoint::inFlight).sum() - streams;
+            boolean known = answer.unanswered().isEmpty();
+            boolean applied = endpoints.stream().allMatch(Endpoint::isOutOfServiceEverywhere);
             // After the question above, so that one that drops out in between is in one of the two answers.
             JsonNode unreachable =
                     loadBalancer.get("/api/v1/config?kind=defaults").at("/load-balancers/unreachable");
@@ -223,21 +226,15 @@ final class OperatorDrain {
                 if (!unreachable.isEmpty()) {
                     throw new CommandFailure(ExitCode.FAILURE, DrainCommand.unreachable(unreachable));
                 }
-                List<String> silent = new ArrayList<>();
-                answer.path("unanswered").forEach(name -> silent.add(name.asText()));
                 throw new CommandFailure(
                         ExitCode.FAILURE,
                         known
                                 ? "the time is up, and requests or connections are still in flight to " + what() + ": "
                                         + inFlight
-                                : "no answer from " + String.join(", ", silent)
+                                : "no answer from " + String.join(", ", answer.unanswered())
                                         + ", so requests may still be in flight to " + what());
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }
-    }
-
-    private static String encoded(String segment) {
-        return URLEncoder.encode(segment, StandardCharsets.UTF_8).replace("+", "%20");
     }
 }

@@ -98,7 +98,7 @@ final class DeployProgress {
     }
 
     DeployStatus status() {
-        return new DeployStatus(id, state, List.copyOf(lines), detail);
+        return new DeployStatus(id, state, detail, List.copyOf(lines));
     }
 
     /** Completed by {@link #publish}. */

@@ -1,5 +1,6 @@
 package io.scrimplb.app.agent.deploy;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.ApplicationDefinition;
@@ -25,7 +26,7 @@ record DeployRecord(
         Optional<Release> previous,
         Optional<Canary> canary) {
     /** A release that gets a share of the clients. */
-    record Canary(Release release, int percent) {}
+    record Canary(@JsonUnwrapped Release release, int percent) {}
 
     /** For an application that was never deployed. */
     static DeployRecord of(List<ApplicationDefinition> defined) {

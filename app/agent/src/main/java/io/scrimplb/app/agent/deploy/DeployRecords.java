@@ -1,10 +1,9 @@
 package io.scrimplb.app.agent.deploy;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.app.core.config.ApplicationTarget;
 import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
 import java.util.HashMap;
@@ -93,48 +92,17 @@ final class DeployRecords {
     }
 
     private static String text(Map<String, DeployRecord> records) {
-        JsonTrees json = new JsonTrees();
-        ObjectNode all = json.createObjectNode();
-        records.forEach((name, record) -> {
-            ObjectNode one = all.putObject(name)
-                    .put("defined-targets", record.definedTargets())
-                    .put("defined-version", record.definedVersion());
-            write(record.current(), one.putObject("current"));
-            record.previous().ifPresent(previous -> write(previous, one.putObject("previous")));
-            record.canary()
-                    .ifPresent(canary ->
-                            write(canary.release(), one.putObject("canary").put("percent", canary.percent())));
-        });
-        return json.text(all);
-    }
-
-    private static void write(Release release, ObjectNode json) {
-        json.put("target", release.target()).put("version", release.version());
+        ObjectNode all = new JsonTrees().createObjectNode();
+        records.forEach((name, record) -> all.set(name, JsonBinding.STANDARD.toTree(record)));
+        return new JsonTrees().text(all);
     }
 
     private static Map<String, DeployRecord> parse(String text) throws IOException {
         Map<String, DeployRecord> records = new HashMap<>();
-        for (Map.Entry<String, JsonNode> entry : new JsonTrees().readTree(text).properties()) {
-            JsonNode one = entry.getValue();
-            records.put(
-                    entry.getKey(),
-                    new DeployRecord(
-                            one.path("defined-targets").asText(),
-                            one.path("defined-version").asText(),
-                            release(one.path("current")),
-                            Optional.ofNullable(one.get("previous")).map(DeployRecords::release),
-                            Optional.ofNullable(one.get("canary"))
-                                    .map(canary -> new DeployRecord.Canary(
-                                            release(canary),
-                                            canary.path("percent").asInt()))));
-        }
+        new JsonTrees()
+                .readTree(text)
+                .forEachEntry(
+                        (name, json) -> records.put(name, JsonBinding.STANDARD.fromTree(json, DeployRecord.class)));
         return records;
-    }
-
-    private static Release release(JsonNode json) {
-        String target = json.path("target").asText();
-        return new Release(
-                target.equals(Release.AS_DEFINED) ? target : ApplicationTarget.parse(target),
-                json.path("version").asText());
     }
 }

@@ -1,16 +1,15 @@
 package io.scrimplb.app.agent.deploy;
 
 import java.util.List;
-import java.util.Locale;
 
 /**
- * How far a deploy has come.
+ * How far a deploy has come. The admin API returns it in this form.
  *
  * @param id tells it from other deploys of the application
  * @param lines what has happened, for people. The last one of a deploy that has ended is its result
  * @param detail what it waits for at the moment; may be empty
  */
-public record DeployStatus(String id, State state, List<String> lines, String detail) {
+public record DeployStatus(String id, State state, String detail, List<String> lines) {
     /** Begins a line that a person should not overlook. */
     static final String WARNING = "warning: ";
 
@@ -23,11 +22,6 @@ public record DeployStatus(String id, State state, List<String> lines, String de
         /** The requests are held, so the command may run. */
         HOLDING,
         DONE,
-        FAILED;
-
-        /** Name in the admin API. */
-        public String label() {
-            return name().toLowerCase(Locale.ROOT);
-        }
+        FAILED
     }
 }

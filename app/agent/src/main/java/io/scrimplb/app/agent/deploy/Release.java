@@ -16,6 +16,10 @@ import java.util.stream.Collectors;
 record Release(String target, String version) {
     static final String AS_DEFINED = "";
 
+    Release {
+        target = target.equals(AS_DEFINED) ? target : ApplicationTarget.parse(target);
+    }
+
     /** The endpoints of the definition, with their version. */
     static Release of(List<ApplicationDefinition> defined) {
         return new Release(

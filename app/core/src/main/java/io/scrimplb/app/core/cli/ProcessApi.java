@@ -68,6 +68,11 @@ public final class ProcessApi {
                         ExitCode.FAILURE, address() + " does not know " + target + "; it is of an older version"));
     }
 
+    /** As {@link #get(String)}, followed by {@link #bind}. */
+    public <T> T get(String target, Class<T> type) {
+        return bind(get(target), type);
+    }
+
     /** Changes something by a JSON merge patch (RFC 7396), and returns the answer. */
     public JsonNode patch(String target, JsonNode patch) {
         return ask(() -> client.patch(target, patch.toString(), CHANGE))
