@@ -129,11 +129,11 @@ public final class HealthRequest {
     /** The endpoint has sent the head of its final response. */
     void answered(int status) {
         HealthCheckSpec check = target.check();
-        if (check.expected().stream().anyMatch(range -> range.contains(status))) {
+        if (check.expectedStatus().stream().anyMatch(range -> range.contains(status))) {
             report(CheckResult.PASSED);
         } else {
             String expected =
-                    check.expected().stream().map(StatusRange::toString).collect(Collectors.joining(", "));
+                    check.expectedStatus().stream().map(StatusRange::toString).collect(Collectors.joining(", "));
             report(CheckResult.failed(request() + " answered " + status + " and not " + expected));
         }
     }

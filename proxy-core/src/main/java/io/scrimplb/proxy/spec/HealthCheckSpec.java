@@ -10,7 +10,7 @@ import java.util.Optional;
  * @param path path of a GET request, which may have a query. Empty to only connect, which is all that is done with {@link
  *     EndpointProtocol#RAW}
  * @param host the request's Host header; empty for that of the {@link SiteSpec}, or else the endpoint's address
- * @param expected status codes that are a success
+ * @param expectedStatus status codes that are a success
  * @param interval time between two checks of an endpoint, positive; each one varies by up to a tenth
  * @param timeout time limit of one check, positive
  * @param up successes in a row after which an unhealthy endpoint is used again, at least 1
@@ -19,13 +19,13 @@ import java.util.Optional;
 public record HealthCheckSpec(
         Optional<String> path,
         Optional<String> host,
-        List<StatusRange> expected,
+        List<StatusRange> expectedStatus,
         Duration interval,
         Duration timeout,
         int up,
         int down) {
     public HealthCheckSpec {
-        expected = List.copyOf(expected);
+        expectedStatus = List.copyOf(expectedStatus);
     }
 
     /** A check that requests a path and expects {@link StatusRange#SUCCESS}. */
@@ -35,6 +35,6 @@ public record HealthCheckSpec(
 
     /** The same check with another interval. */
     public HealthCheckSpec every(Duration other) {
-        return new HealthCheckSpec(path, host, expected, other, timeout, up, down);
+        return new HealthCheckSpec(path, host, expectedStatus, other, timeout, up, down);
     }
 }

@@ -196,7 +196,7 @@ class HealthCheckTest {
 
     private String faultOf(InetSocketAddress address, Duration timeout) {
         proxy.start(checked(
-                new HealthCheckSpec(CHECK.path(), CHECK.host(), CHECK.expected(), INTERVAL, timeout, 1, 2),
+                new HealthCheckSpec(CHECK.path(), CHECK.host(), CHECK.expectedStatus(), INTERVAL, timeout, 1, 2),
                 ConnectionSpec.HTTP,
                 address));
         awaitUnhealthy(1);

@@ -5,7 +5,9 @@ import io.scrimplb.app.agent.cli.ApplicationCommands;
 import io.scrimplb.app.agent.cli.DeployCommand;
 import io.scrimplb.app.agent.cli.DrainCommand;
 import io.scrimplb.app.agent.cli.VersionCommands;
+import io.scrimplb.app.agent.config.DockerSchema;
 import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.routing.balancer.BalancerCore;
 import io.scrimplb.app.routing.balancer.FeatureModule;
@@ -14,6 +16,11 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** The applications of this machine: application files, containers, deploys, sleep and announcing. */
 public final class AgentModule implements FeatureModule {
+    @Override
+    public List<ConfigSection> sections() {
+        return List.of(new DockerSchema());
+    }
+
     @Override
     public List<String> commandNames() {
         return List.of("add", "remove", "reload", "deploy", "drain", "promote", "rollback");

@@ -28,6 +28,9 @@ public final class EndpointProblems {
     /** The same for one whose application listens on another address. */
     public static final String ELSEWHERE = UNREACHABLE + " at ";
 
+    /** How the problem of a machine begins whose container engine does not answer. It explains why the machine's endpoints are missing. */
+    public static final String ENGINE_OUTAGE = "cannot follow the engine";
+
     private static final String START = "start the application, or correct its port";
 
     private EndpointProblems() {}

@@ -8,32 +8,28 @@ import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
-import io.scrimplb.membership.AddressRange;
 import java.time.Duration;
-import java.util.List;
 
 /** The keys of {@code auto-ban}. */
 public final class AutoBanSchema implements ConfigSection {
     private static final ScalarType<Duration> TIME = ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofDays(7));
 
-    static final Key<Integer> FAILURES = Key.of(
-                    "failures",
-                    ScalarTypes.integer(2, 1_000),
-                    "Number of failed logins in quick succession that cause a ban.")
-            .mandatory();
-    static final Key<Duration> PERIOD = Key.of("period", TIME, "Time in which that number of failures is forgiven.")
-            .defaultsTo("10m");
-    static final Key<Duration> DURATION =
-            Key.of("duration", TIME, "How long the ban lasts.").defaultsTo("15m");
-    static final Key<List<List<AddressRange>>> EXCEPT = Key.of(
-                    "except",
-                    new ListType<>("networks and presets", ProxyNetworks.TYPE),
-                    "Clients whose failures do not count. Keep private in the list if a proxy or NAT may hide the addresses of clients.")
-            .defaultsTo("private");
-
     static final Key<Values> AUTO_BAN = Key.of(
             "auto-ban",
-            ObjectType.optional(FAILURES, PERIOD, DURATION, EXCEPT),
+            ObjectType.optional(
+                    Key.of(
+                                    "failures",
+                                    ScalarTypes.integer(2, 1_000),
+                                    "Number of failed logins in quick succession that cause a ban.")
+                            .mandatory(),
+                    Key.of("period", TIME, "Time in which that number of failures is forgiven.")
+                            .defaultsTo("10m"),
+                    Key.of("duration", TIME, "How long the ban lasts.").defaultsTo("15m"),
+                    Key.of(
+                                    "except",
+                                    new ListType<>("networks and presets", ProxyNetworks.TYPE),
+                                    "Clients whose failures do not count. Keep private in the list if a proxy or NAT may hide the addresses of clients.")
+                            .defaultsTo("private")),
             "Bans a client from all applications after failed logins. Off by default.");
 
     @Override
@@ -48,10 +44,6 @@ public final class AutoBanSchema implements ConfigSection {
 
     @Override
     public AutoBanConfig toConfig(Values values, Values root) {
-        return new AutoBanConfig(
-                values.need(FAILURES),
-                values.need(PERIOD),
-                values.need(DURATION),
-                values.need(EXCEPT).stream().flatMap(List::stream).toList());
+        return values.to(AutoBanConfig.class);
     }
 }

@@ -1,9 +1,9 @@
 package io.scrimplb.app.agent.announce;
 
+import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationFlag;
-import io.scrimplb.app.core.config.DockerConfig;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.routing.local.server.HiddenHomes;

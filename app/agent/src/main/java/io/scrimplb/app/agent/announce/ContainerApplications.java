@@ -1,8 +1,8 @@
 package io.scrimplb.app.agent.announce;
 
+import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerWatcher;
 import io.scrimplb.app.agent.deploy.Service;
-import io.scrimplb.app.core.config.DockerConfig;
 import io.scrimplb.membership.TunnelMode;
 import java.util.Optional;
 import java.util.function.Consumer;

@@ -1,5 +1,6 @@
 package io.scrimplb.app.agent.announce;
 
+import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.deploy.Deploys;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
@@ -81,8 +82,7 @@ public final class HostedApplications {
         added.ifPresent(sources::add);
 
         // Whoever has the socket of the engine is root, so the process that faces the Internet never opens it.
-        config.backend()
-                .docker()
+        DockerConfig.of(config.backend())
                 .filter(docker -> role == Role.BACKEND)
                 .ifPresent(docker -> sources.add(new ContainerApplications(docker, tunnel)));
 

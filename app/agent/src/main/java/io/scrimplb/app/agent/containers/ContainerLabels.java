@@ -1,12 +1,12 @@
 package io.scrimplb.app.agent.containers;
 
+import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationLabels;
 import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.core.config.ConfigException;
-import io.scrimplb.app.core.config.DockerConfig;
 import io.scrimplb.app.core.config.UnreadableDefinitions;
 import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.model.schema.QuotedText;

@@ -1,5 +1,6 @@
 package io.scrimplb.app.agent.containers;
 
+import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerLabels.Labelled;
 import io.scrimplb.app.agent.containers.ContainerNetworks.Way;
 import io.scrimplb.app.agent.containers.engine.Container;
@@ -7,7 +8,6 @@ import io.scrimplb.app.agent.containers.engine.Container.State;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationSettings;
-import io.scrimplb.app.core.config.DockerConfig;
 import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Application;

@@ -1,6 +1,7 @@
 package io.scrimplb.app.agent.containers;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerNetworks.Way;
 import io.scrimplb.app.agent.containers.ContainerTable.Port;
 import io.scrimplb.app.agent.containers.engine.Container;
@@ -9,10 +10,10 @@ import io.scrimplb.app.agent.containers.engine.EngineClient.Answer;
 import io.scrimplb.app.agent.containers.engine.EngineSocket;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.app.core.config.DockerConfig;
 import io.scrimplb.app.core.process.SocketTable;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.seed.io.Backoff;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
@@ -194,7 +195,7 @@ public final class ContainerWatcher implements AutoCloseable {
 
     private String outage(@Nullable Throwable failure) {
         String reason = failure == null ? "it has stopped" : reason(failure);
-        return DockerConfig.OUTAGE + " at " + QuotedText.printable(place) + " (" + reason
+        return EndpointProblems.ENGINE_OUTAGE + " at " + QuotedText.printable(place) + " (" + reason
                 + (table.containers().isEmpty()
                         ? "), so its containers are unknown; "
                         : "), so containers stay as they were; ")
@@ -352,7 +353,7 @@ public final class ContainerWatcher implements AutoCloseable {
 
     /** Asks the engine only if the answer can matter, and is not known yet. */
     private CompletableFuture<Image> imageOf(Container container) {
-        if (config.trustsImages()
+        if (config.trustImages()
                 || container.image().isEmpty()
                 || ContainerLabels.read(container, config.labels()).isEmpty()) {
             return CompletableFuture.completedFuture(Image.NONE);

@@ -1,8 +1,8 @@
 package io.scrimplb.app.agent.containers;
 
+import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
-import io.scrimplb.app.core.config.DockerConfig;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.List;
 import java.util.Map;

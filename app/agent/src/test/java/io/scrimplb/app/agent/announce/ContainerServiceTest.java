@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerWatcher;
 import io.scrimplb.app.agent.containers.ScriptedEngine;
-import io.scrimplb.app.core.config.DockerConfig;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,7 +25,8 @@ class ContainerServiceTest {
     void onlyTheReplicasOfTheNewestImageAreStarted() throws Exception {
         try (ScriptedEngine engine = new ScriptedEngine(directory);
                 ContainerWatcher watcher = new ContainerWatcher(
-                        new DockerConfig(Optional.of(UnixDomainSocketAddress.of(engine.socket())), Set.of(), false),
+                        new DockerConfig(
+                                true, Optional.of(UnixDomainSocketAddress.of(engine.socket())), Set.of(), false),
                         Map.of(),
                         true)) {
             engine.listen();

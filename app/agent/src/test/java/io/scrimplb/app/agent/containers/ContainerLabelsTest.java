@@ -4,10 +4,10 @@ import static io.scrimplb.app.agent.containers.ScriptedEngine.container;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationDirectory;
-import io.scrimplb.app.core.config.DockerConfig;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.seed.io.JsonTrees;

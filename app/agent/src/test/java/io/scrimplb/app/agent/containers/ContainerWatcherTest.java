@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.engine.EngineClient;
 import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.app.core.config.DockerConfig;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
@@ -56,7 +56,7 @@ final class ContainerWatcherTest {
         port = RefusingAddress.portForLater();
         engine = new ScriptedEngine(directory);
         watcher = new ContainerWatcher(
-                new DockerConfig(Optional.empty(), Set.of(), false),
+                new DockerConfig(true, Optional.empty(), Set.of(), false),
                 Map.of("DOCKER_HOST", "unix://" + engine.socket()),
                 true);
         listen("127.0.0.1");

@@ -3,10 +3,10 @@ package io.scrimplb.app.agent.containers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.app.core.config.DockerConfig;
 import io.scrimplb.membership.Application;
 import java.util.Set;
 import java.util.stream.Stream;

@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param drain time for requests in flight when the backend stops, and for {@code scrimp drain}
  * @param applications applications without a file of their own, one for each endpoint
  * @param configuredTunnel empty for the default; see {@link ScrimpConfig#tunnel}
- * @param docker empty if it follows no engine
+ * @param sections the records that the {@link ConfigSection}s of the feature modules have made
  */
 public record BackendConfig(
         Optional<Path> applicationConfigDir,
@@ -24,11 +24,17 @@ public record BackendConfig(
         Duration drain,
         List<ApplicationDefinition> applications,
         Optional<TunnelMode> configuredTunnel,
-        Optional<DockerConfig> docker) {
+        List<Record> sections) {
     public BackendConfig {
         allowedDirs = List.copyOf(allowedDirs);
         allowedUnits = List.copyOf(allowedUnits);
         applications = List.copyOf(applications);
+        sections = List.copyOf(sections);
+    }
+
+    /** The settings of a feature module, by the type of their record. Empty if the section is optional and absent. */
+    public <T> Optional<T> section(Class<T> type) {
+        return sections.stream().filter(type::isInstance).map(type::cast).findFirst();
     }
 
     /** Empty without {@code application-config-dir}. */

@@ -37,7 +37,7 @@ public final class ConfigChecks {
     }
 
     /** @param role the role in which the process starts; empty if it starts none */
-    void check(Values root, Optional<Role> role, List<ConfigSection> sections) {
+    void check(Values root, Optional<Role> role, ConfigSchema schema) {
         role.ifPresent(wanted -> checkRole(root, wanted));
         checkProvider(root, ScrimpSchema.PROVIDER, ScrimpSchema.PROVIDER_CONFIG);
         checkAdmin(root, role);
@@ -49,7 +49,8 @@ public final class ConfigChecks {
                         root,
                         ScrimpSchema.ADVERTISE_ADDRESS,
                         "other members cannot reach " + address.getHostAddress() + "; use an address of this machine"));
-        root.find(ScrimpSchema.LOAD_BALANCER_CONFIG).ifPresent(values -> checkLoadBalancer(values, root, sections));
+        root.find(ScrimpSchema.LOAD_BALANCER_CONFIG).ifPresent(values -> checkLoadBalancer(values, root, schema));
+        checkSections(Role.BACKEND, root, schema);
         root.find(ScrimpSchema.BACKEND_CONFIG)
                 .flatMap(backend -> backend.find(ScrimpSchema.APPLICATIONS))
                 .ifPresent(this::checkApplications);
@@ -325,11 +326,13 @@ public final class ConfigChecks {
                                 + " that of a VPN"));
     }
 
-    private void checkLoadBalancer(Values values, Values root, List<ConfigSection> sections) {
+    private void checkSections(Role role, Values root, ConfigSchema schema) {
+        schema.presentSections(role, root).forEach((section, values) -> section.check(values, root, problems));
+    }
+
+    private void checkLoadBalancer(Values values, Values root, ConfigSchema schema) {
         new TlsChecks(problems).check(values);
-        for (ConfigSection section : sections) {
-            values.find(section.key()).ifPresent(written -> section.check(written, root, problems));
-        }
+        checkSections(Role.LOAD_BALANCER, root, schema);
         if (values.is(LoadBalancerSchema.ALLOWED_LISTEN_PORTS, List::isEmpty)) {
             problems.add(
                     values,

@@ -123,14 +123,14 @@ public final class ConfigLoader {
         SchemaReader reader = new SchemaReader(problems, schema::typeOf);
         InlinedFiles inlined = InlinedFiles.anywhere(problems);
         Values root = reader.read(ScrimpSchema.ROOT, inlined.apply(tree), "").orElseThrow();
-        new ConfigChecks(problems).check(root, request.role(), schema.sections());
+        new ConfigChecks(problems).check(root, request.role(), schema);
         failOn(problems, false);
         List<EffectiveValue> values = ScrimpSchema.withRoleDefaults(reader.effective(), root, request.role());
-        List<String> warnings = new ArrayList<>(ConfigWarnings.of(root, schema.sections()));
+        List<String> warnings = new ArrayList<>(ConfigWarnings.of(root, schema));
         warnings.addAll(FilePermissionChecks.warnings(file, values, substitution.replaced(), environment));
         return new LoadedConfig(
                 schema,
-                ScrimpSchema.toConfig(root, schema.sections()),
+                ScrimpSchema.toConfig(root, schema),
                 file,
                 values,
                 warnings,

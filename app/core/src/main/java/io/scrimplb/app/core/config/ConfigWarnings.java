@@ -29,13 +29,11 @@ public final class ConfigWarnings {
     private ConfigWarnings() {}
 
     /** One line for each warning about a configuration without problems. */
-    static List<String> of(Values root, List<ConfigSection> sections) {
+    static List<String> of(Values root, ConfigSchema schema) {
         ConfigWarnings found = new ConfigWarnings();
         root.find(ScrimpSchema.JOIN_TOKEN).ifPresent(token -> found.checkToken(token, "join-token"));
-        for (ConfigSection section : sections) {
-            root.need(ScrimpSchema.LOAD_BALANCER_CONFIG)
-                    .find(section.key())
-                    .ifPresent(written -> section.warn(written, found));
+        for (Role role : Role.values()) {
+            schema.presentSections(role, root).forEach((section, values) -> section.warn(values, found));
         }
         found.checkUnused(root.need(ScrimpSchema.LOAD_BALANCER_CONFIG));
         root.need(ScrimpSchema.BACKEND_CONFIG).need(ScrimpSchema.APPLICATIONS).forEach(found::checkApplication);

@@ -25,10 +25,6 @@ final class CookieSchema {
             "domain",
             text("domain", "[A-Za-z0-9.-]+", "example.com"),
             "Browsers send it to this domain and all below it. Default: only the host of the request.");
-    private static final Key<Duration> MAX_AGE = Key.of(
-            "max-age",
-            ScalarTypes.duration(Duration.ofSeconds(1), LONGEST),
-            "Time from the first response until it ends. Default: until the browser closes.");
     private static final Key<CookieSpec.SameSite> SAME_SITE = Key.of(
                     "same-site",
                     ScalarTypes.choice("value", CookieSpec.SameSite.class),
@@ -38,12 +34,20 @@ final class CookieSchema {
             "secure",
             ScalarTypes.BOOLEAN,
             "Browsers send it only by HTTPS. Default: true for clients with TLS, and with same-site none.");
-    private static final Key<Boolean> HTTP_ONLY =
-            Key.of("http-only", ScalarTypes.BOOLEAN, "Hides it from scripts.").defaultsTo("true");
-
     static final Key<Values> STICKY_COOKIE = Key.of(
             "sticky-cookie",
-            ObjectType.optional(NAME, PATH, DOMAIN, MAX_AGE, SAME_SITE, SECURE, HTTP_ONLY)
+            ObjectType.optional(
+                            NAME,
+                            PATH,
+                            DOMAIN,
+                            Key.of(
+                                    "max-age",
+                                    ScalarTypes.duration(Duration.ofSeconds(1), LONGEST),
+                                    "Time from the first response until it ends. Default: until the browser closes."),
+                            SAME_SITE,
+                            SECURE,
+                            Key.of("http-only", ScalarTypes.BOOLEAN, "Hides it from scripts.")
+                                    .defaultsTo("true"))
                     .checkedBy(CookieSchema::contradiction),
             "Name and attributes of the cookie that sticky sets.");
 
@@ -81,14 +85,7 @@ final class CookieSchema {
 
     static CookieSpec cookie(Values settings) {
         return settings.find(STICKY_COOKIE)
-                .map(cookie -> new CookieSpec(
-                        cookie.find(NAME),
-                        cookie.need(PATH),
-                        cookie.find(DOMAIN),
-                        cookie.find(MAX_AGE),
-                        cookie.need(SAME_SITE),
-                        cookie.find(SECURE),
-                        cookie.need(HTTP_ONLY)))
+                .map(cookie -> cookie.to(CookieSpec.class))
                 .orElse(CookieSpec.DEFAULT);
     }
 }

@@ -52,6 +52,17 @@ public record LoadBalancerConfig(
         sections = List.copyOf(sections);
     }
 
+    /** The limits that the proxy enforces. */
+    public LimitSpec limitSpec() {
+        return new LimitSpec(
+                limits.headerBytes(),
+                limits.headerCount(),
+                limits.connections(),
+                limits.connectionsPerClient(),
+                limits.minDataRate(),
+                timeouts.dataRateGrace());
+    }
+
     /** The settings of a feature module, by the type of their record. Empty if the section is optional and absent. */
     public <T> Optional<T> section(Class<T> type) {
         return sections(type).stream().findFirst();
@@ -75,29 +86,27 @@ public record LoadBalancerConfig(
      * @param headerCount header lines, 1 to 1000
      * @param connections client connections on all listeners together, at least 1
      * @param connectionsPerClient client connections of one address, at least 1
-     * @param minBytesPerSecond rate below which a client is disconnected; 0 for none
-     * @param rateGrace time over which that rate is measured
-     * @param memoryBytes memory limit in bytes; empty for {@code auto}
+     * @param minDataRate bytes per second below which a client is disconnected; 0 for no limit
+     * @param memory memory limit in bytes; empty for {@code auto}
      */
     public record Limits(
             int headerBytes,
             int headerCount,
             int connections,
             int connectionsPerClient,
-            int minBytesPerSecond,
-            Duration rateGrace,
-            OptionalLong memoryBytes) {
-        /** The limits that the proxy enforces. */
-        public LimitSpec toSpec() {
-            return new LimitSpec(
-                    headerBytes, headerCount, connections, connectionsPerClient, minBytesPerSecond, rateGrace);
-        }
-    }
+            int minDataRate,
+            OptionalLong memory) {}
 
-    /** Time limits, all positive. {@link TimeoutSpec} explains them; {@code tenantMaximum} limits those that tenants set. */
+    /**
+     * Time limits, all positive. {@link TimeoutSpec} explains most of them.
+     *
+     * @param dataRateGrace time over which {@link Limits#minDataRate} is measured
+     * @param tenantMaximum the longest timeout that a tenant can set
+     */
     public record Timeouts(
             Duration clientHeader,
             Duration clientIdle,
+            Duration dataRateGrace,
             Duration connect,
             Duration firstByte,
             Duration tunnelIdle,

@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /** The keys of {@code load-balancer-config}. */
@@ -150,79 +149,77 @@ final class LoadBalancerSchema {
                             ApplicationSchema.NAME, ADDRESSES, LocalTargetSchema.SOCKET, LocalTargetSchema.FILES)),
             "Applications on machines where no 'scrimp backend' runs.");
 
-    static final Key<Long> HEADER_BYTES = Key.of(
-                    "header-bytes",
-                    ScalarTypes.size(1024, 256 * 1024),
-                    "Maximum size of the header of a request or response. If a request's is larger, the client gets"
-                            + " 431.")
-            .defaultsTo("32k");
-    static final Key<Integer> HEADER_COUNT = Key.of(
-                    "header-count",
-                    ScalarTypes.integer(1, 1000),
-                    "Maximum number of header lines in a request. If there are more, the client gets 431.")
-            .defaultsTo("100");
-    static final Key<Integer> CONNECTIONS = Key.of(
-                    "connections",
-                    ScalarTypes.integer(1, 10_000_000),
-                    "Maximum number of client connections, over all ports. Further ones are closed at once.")
-            .defaultsTo("20000");
-    static final Key<Integer> CONNECTIONS_PER_CLIENT = Key.of(
-                    "connections-per-client",
-                    ScalarTypes.integer(1, 1_000_000),
-                    "Maximum number of connections from one IPv4 address, or from one IPv6 network of 64 bits. Further"
-                            + " ones are closed at once. Does not apply to trusted-proxies.")
-            .defaultsTo("5000");
-    static final Key<Long> MIN_DATA_RATE = Key.of(
-                    "min-data-rate",
-                    ScalarTypes.size(0, 1_000_000),
-                    "Bytes per second that a client must send of an upload, or take of a response. Slower ones are"
-                            + " disconnected. Pauses of the application do not count. 0 turns this off.")
-            .defaultsTo("100");
-    static final Key<OptionalLong> MEMORY = Key.of(
-                    "memory",
-                    ScalarTypes.sizeOrAuto(MIN_MEMORY_BYTES, MAX_MEMORY_BYTES),
-                    "Memory for the whole process. A running JVM cannot change its limits, so start it with the options"
-                            + " that 'scrimp jvm-options lb' prints. auto: a quarter of the machine or container, at least"
-                            + " 128m or half of it, at most 1g.")
-            .defaultsTo("auto");
     static final Key<Values> LIMITS = Key.of(
             "limits",
-            ObjectType.implied(HEADER_BYTES, HEADER_COUNT, CONNECTIONS, CONNECTIONS_PER_CLIENT, MIN_DATA_RATE, MEMORY),
+            ObjectType.implied(
+                    Key.of(
+                                    "header-bytes",
+                                    ScalarTypes.size(1024, 256 * 1024),
+                                    "Maximum size of the header of a request or response. If a request's is larger, the client gets"
+                                            + " 431.")
+                            .defaultsTo("32k"),
+                    Key.of(
+                                    "header-count",
+                                    ScalarTypes.integer(1, 1000),
+                                    "Maximum number of header lines in a request. If there are more, the client gets 431.")
+                            .defaultsTo("100"),
+                    Key.of(
+                                    "connections",
+                                    ScalarTypes.integer(1, 10_000_000),
+                                    "Maximum number of client connections, over all ports. Further ones are closed at once.")
+                            .defaultsTo("20000"),
+                    Key.of(
+                                    "connections-per-client",
+                                    ScalarTypes.integer(1, 1_000_000),
+                                    "Maximum number of connections from one IPv4 address, or from one IPv6 network of 64 bits. Further"
+                                            + " ones are closed at once. Does not apply to trusted-proxies.")
+                            .defaultsTo("5000"),
+                    Key.of(
+                                    "min-data-rate",
+                                    ScalarTypes.size(0, 1_000_000),
+                                    "Bytes per second that a client must send of an upload, or take of a response. Slower ones are"
+                                            + " disconnected. Pauses of the application do not count. 0 turns this off.")
+                            .defaultsTo("100"),
+                    Key.of(
+                                    "memory",
+                                    ScalarTypes.sizeOrAuto(MIN_MEMORY_BYTES, MAX_MEMORY_BYTES),
+                                    "Memory for the whole process. A running JVM cannot change its limits, so start it with the options"
+                                            + " that 'scrimp jvm-options lb' prints. auto: a quarter of the machine or container, at least"
+                                            + " 128m or half of it, at most 1g.")
+                            .defaultsTo("auto")),
             "Limits on what clients can use.");
 
-    static final Key<Duration> CLIENT_HEADER = Key.of(
-                    "client-header",
-                    TimeoutSchema.TIMEOUT,
-                    "Time for a client to send the header of a request. If it takes longer, it gets 408.")
-            .defaultsTo("10s");
-    static final Key<Duration> CLIENT_IDLE = Key.of(
-                    "client-idle",
-                    TimeoutSchema.TIMEOUT,
-                    "Time that a client connection may be idle between requests, or make no progress within one.")
-            .defaultsTo("60s");
-    static final Key<Duration> DATA_RATE_GRACE = Key.of(
-                    "data-rate-grace",
-                    ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1)),
-                    "Time over which min-data-rate is measured. A client may pause for this long.")
-            .defaultsTo("30s");
-    static final Key<Duration> DRAIN = Key.of(
-                    "drain", TimeoutSchema.TIMEOUT, "Time for running requests to finish when the load balancer stops.")
-            .defaultsTo("30s");
     static final Key<Values> TIMEOUTS = Key.of(
             "timeouts",
             ObjectType.implied(
-                    CLIENT_HEADER,
-                    CLIENT_IDLE,
-                    DATA_RATE_GRACE,
+                    Key.of(
+                                    "client-header",
+                                    TimeoutSchema.TIMEOUT,
+                                    "Time for a client to send the header of a request. If it takes longer, it gets 408.")
+                            .defaultsTo("10s"),
+                    Key.of(
+                                    "client-idle",
+                                    TimeoutSchema.TIMEOUT,
+                                    "Time that a client connection may be idle between requests, or make no progress within one.")
+                            .defaultsTo("60s"),
+                    Key.of(
+                                    "data-rate-grace",
+                                    ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1)),
+                                    "Time over which min-data-rate is measured. A client may pause for this long.")
+                            .defaultsTo("30s"),
                     TimeoutSchema.CONNECT,
                     TimeoutSchema.FIRST_BYTE,
                     TimeoutSchema.TUNNEL_IDLE,
                     TimeoutSchema.TENANT_MAXIMUM,
-                    DRAIN),
+                    Key.of(
+                                    "drain",
+                                    TimeoutSchema.TIMEOUT,
+                                    "Time for running requests to finish when the load balancer stops.")
+                            .defaultsTo("30s")),
             "Time limits.");
 
     /** The type of the object, with the sections of the feature modules. */
-    static ObjectType with(List<ConfigSection> sections) {
+    static ObjectType with(List<Key<?>> sections) {
         List<Key<?>> keys = new ArrayList<>(List.of(
                 PUSH_PERIOD,
                 PUSH_JITTER,
@@ -247,9 +244,7 @@ final class LoadBalancerSchema {
                 ConsoleSchema.CONSOLE,
                 LIMITS,
                 TIMEOUTS));
-        for (ConfigSection section : sections) {
-            keys.add(section.key());
-        }
+        keys.addAll(sections);
         keys.addAll(IGNORED);
         return new ObjectType(true, keys);
     }
@@ -286,14 +281,8 @@ final class LoadBalancerSchema {
         return Key.of(name, ScalarTypes.IGNORED, "Ignored. Old configuration files have it.");
     }
 
-    static LoadBalancerConfig toConfig(Values root, List<ConfigSection> sections) {
+    static LoadBalancerConfig toConfig(Values root, List<Record> sections) {
         Values values = root.need(ScrimpSchema.LOAD_BALANCER_CONFIG);
-        Values limits = values.need(LIMITS);
-        Values timeouts = values.need(TIMEOUTS);
-        List<Record> ofModules = new ArrayList<>();
-        for (ConfigSection section : sections) {
-            values.find(section.key()).ifPresent(written -> ofModules.add(section.toConfig(written, root)));
-        }
         List<LoginConfig> logins = LoginSchema.toConfig(values.need(LoginSchema.LOGINS));
         List<AddressRange> identityProxies = networks(values, IDENTITY_PROXIES);
         return new LoadBalancerConfig(
@@ -310,25 +299,11 @@ final class LoadBalancerSchema {
                 values.need(STATIC_BACKENDS).stream()
                         .map(LoadBalancerSchema::staticBackend)
                         .toList(),
-                new LoadBalancerConfig.Limits(
-                        Math.toIntExact(limits.need(HEADER_BYTES)),
-                        limits.need(HEADER_COUNT),
-                        limits.need(CONNECTIONS),
-                        limits.need(CONNECTIONS_PER_CLIENT),
-                        Math.toIntExact(limits.need(MIN_DATA_RATE)),
-                        timeouts.need(DATA_RATE_GRACE),
-                        limits.need(MEMORY)),
-                new LoadBalancerConfig.Timeouts(
-                        timeouts.need(CLIENT_HEADER),
-                        timeouts.need(CLIENT_IDLE),
-                        timeouts.need(TimeoutSchema.CONNECT),
-                        timeouts.need(TimeoutSchema.FIRST_BYTE),
-                        timeouts.need(TimeoutSchema.TUNNEL_IDLE),
-                        timeouts.need(DRAIN),
-                        timeouts.need(TimeoutSchema.TENANT_MAXIMUM)),
+                values.need(LIMITS).to(LoadBalancerConfig.Limits.class),
+                values.need(TIMEOUTS).to(LoadBalancerConfig.Timeouts.class),
                 logins,
                 values.find(ConsoleSchema.CONSOLE).map(console -> ConsoleSchema.toConfig(console, logins)),
-                ofModules);
+                sections);
     }
 
     private static TlsConfig tls(Values values) {
@@ -336,8 +311,7 @@ final class LoadBalancerSchema {
         if (values.has(TLS_CHAIN)) {
             certificates.add(new TlsConfig.Certificate(values.need(TLS_CHAIN), values.need(TLS_KEY)));
         }
-        values.need(CERTIFICATES)
-                .forEach(each -> certificates.add(new TlsConfig.Certificate(each.need(CHAIN), each.need(KEY))));
+        values.need(CERTIFICATES).forEach(each -> certificates.add(each.to(TlsConfig.Certificate.class)));
         return new TlsConfig(
                 certificates,
                 values.find(ACME).map(AcmeSchema::toConfig).orElse(AcmeSchema.OFF),

@@ -10,6 +10,7 @@ import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.Invitation;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -126,10 +127,7 @@ public record Overrides(
                     ScrimpSchema.PROVIDER_CONFIG.name(),
                     Mapping.of(JOIN, Map.of(ProviderSchema.ADDRESSES.name(), addresses)));
         }
-        Map<String, ConfigNode> balancer = new LinkedHashMap<>();
-        for (ConfigSection section : schema.sections()) {
-            section.fromFlags(this).ifPresent(keys -> balancer.put(section.key().name(), keys));
-        }
+        Map<String, ConfigNode> balancer = valuesFor(schema.sections(Role.LOAD_BALANCER));
         acme.ifPresent(email -> {
             Mapping keys = Mapping.of(
                     ACME,
@@ -144,17 +142,24 @@ public record Overrides(
             ValueOrigin origin = balancer.values().iterator().next().origin();
             values.put(ScrimpSchema.LOAD_BALANCER_CONFIG.name(), Mapping.of(origin, balancer));
         }
-        Map<String, ConfigNode> backend = new LinkedHashMap<>();
+        Map<String, ConfigNode> backend = valuesFor(schema.sections(Role.BACKEND));
         if (!applications.isEmpty()) {
             backend.put(ScrimpSchema.APPLICATIONS.name(), withApplicationsOf(below));
         }
         tunnel.ifPresent(mode -> backend.put(ScrimpSchema.TUNNEL.name(), Scalar.of(TUNNEL, mode)));
-        docker.ifPresent(labels ->
-                backend.put(DockerConfig.DOCKER.name(), DockerConfig.ofFlag(labels, new ValueOrigin.Flag("--docker"))));
         if (!backend.isEmpty()) {
             values.put(ScrimpSchema.BACKEND_CONFIG.name(), Mapping.of(applications.isEmpty() ? TUNNEL : APP, backend));
         }
         return LayerMerge.merge(schema, Mapping.of(ValueOrigin.DEFAULT, values), below);
+    }
+
+    /** The values that the flags set in sections, by the names of the sections. */
+    private Map<String, ConfigNode> valuesFor(List<ConfigSection> sections) {
+        Map<String, ConfigNode> values = new LinkedHashMap<>();
+        for (ConfigSection section : sections) {
+            section.fromFlags(this).ifPresent(keys -> values.put(section.key().name(), keys));
+        }
+        return values;
     }
 
     private Sequence withApplicationsOf(Mapping below) {

@@ -80,7 +80,7 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
         Map<String, String> before = values(started);
         Map<String, String> after = values(fresh);
         List<String> fixed = new ArrayList<>(FIXED);
-        for (ConfigSection section : started.schema().sections()) {
+        for (ConfigSection section : started.schema().sections(Role.LOAD_BALANCER)) {
             if (!section.isReloadable()) {
                 fixed.add(section.key().name());
             }

@@ -14,13 +14,11 @@ import io.scrimplb.proxy.spec.HashKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.stream.IntStream;
 
 /** The keys {@code rollout} and {@code compatible-with}. */
 final class RolloutSchema {
     private static final int MAX_RANGE_CHARS = 64;
-    private static final int MAX_STEPS = 10;
 
     private static final ScalarType<String> RANGE = new ScalarType<>("version or range", text -> {
         if (text.length() > MAX_RANGE_CHARS || !VersionRange.isValid(text)) {
@@ -30,40 +28,17 @@ final class RolloutSchema {
         return text;
     });
 
+    private static final ScalarType<HashKey> PIN_TYPE = new ScalarType<>("header:NAME | cookie:NAME", text -> {
+        if (!text.startsWith("header:") && !text.startsWith("cookie:")) {
+            throw new BadValueException("must be header:NAME or cookie:NAME, not " + QuotedText.quote(text));
+        }
+        return BalanceSchema.HASH_KEY_TYPE.parse(text);
+    });
+
     static final Key<List<String>> COMPATIBLE_WITH = Key.of(
             "compatible-with",
             new ListType<>("versions and ranges", RANGE),
             "Further versions beside which this one may serve, such as 2.3.x. At most 8 entries.");
-
-    private static final Key<Boolean> GATE = Key.of(
-                    "gate", ScalarTypes.BOOLEAN, "Lets a version wait that is not compatible with the one that serves.")
-            .defaultsTo("true");
-
-    private static final Key<RolloutSettings.Prefer> PREFER = Key.of(
-                    "prefer",
-                    ScalarTypes.choice("preference", RolloutSettings.Prefer.class),
-                    "Which of the compatible versions gets the requests. The others take those that it cannot. No effect with"
-                            + " canary or automatic.")
-            .defaultsTo("none");
-
-    private static final Key<Integer> CANARY = Key.of(
-            "canary", ScalarTypes.PERCENT, "Share of the clients for a new compatible version, until you promote it.");
-
-    private static final Key<HashKey> CANARY_KEY = Key.of(
-                    "canary-key",
-                    BalanceSchema.HASH_KEY_TYPE,
-                    "Requests with the same value get the same version. Without the value, the client's address counts.")
-            .defaultsTo("client");
-
-    private static final Key<HashKey> PIN = Key.of(
-            "pin",
-            new ScalarType<>("header:NAME | cookie:NAME", text -> {
-                if (!text.startsWith("header:") && !text.startsWith("cookie:")) {
-                    throw new BadValueException("must be header:NAME or cookie:NAME, not " + QuotedText.quote(text));
-                }
-                return BalanceSchema.HASH_KEY_TYPE.parse(text);
-            }),
-            "Lets any client name the version that it wants, even one that waits. Off by default.");
 
     static final Key<List<Integer>> STEPS = Key.of(
                     "steps",
@@ -71,39 +46,61 @@ final class RolloutSchema {
                     "Shares of the clients for the new version, one after the other. After the last one it is promoted.")
             .defaultsTo("5%,25%,50%,100%");
 
-    private static final Key<Duration> STEP_TIME = Key.of(
-                    "step-time",
-                    ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofDays(7)),
-                    "Least duration of a step.")
-            .defaultsTo("2m");
-
-    private static final Key<Integer> MIN_REQUESTS = Key.of(
-                    "min-requests",
-                    ScalarTypes.integer(10, 1_000_000),
-                    "Least number of requests that each of the two versions must have had before the next step.")
-            .defaultsTo("100");
-
-    private static final Key<Integer> MAX_EXTRA_ERRORS = Key.of(
-                    "max-extra-errors",
-                    ScalarTypes.PERCENT,
-                    "Percentage points by which the new version's share of failed requests may be higher.")
-            .defaultsTo("2%");
-
-    private static final Key<Integer> MAX_EXTRA_LATENCY = Key.of(
-                    "max-extra-latency",
-                    ScalarTypes.percent(999),
-                    "How much longer the new version's median response time may be.")
-            .defaultsTo("50%");
-
     static final Key<Values> AUTOMATIC = Key.of(
             "automatic",
-            ObjectType.optional(STEPS, STEP_TIME, MIN_REQUESTS, MAX_EXTRA_ERRORS, MAX_EXTRA_LATENCY),
+            ObjectType.optional(
+                    STEPS,
+                    Key.of(
+                                    "step-time",
+                                    ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofDays(7)),
+                                    "Least duration of a step.")
+                            .defaultsTo("2m"),
+                    Key.of(
+                                    "min-requests",
+                                    ScalarTypes.integer(10, 1_000_000),
+                                    "Least number of requests that each of the two versions must have had before the next step.")
+                            .defaultsTo("100"),
+                    Key.of(
+                                    "max-extra-errors",
+                                    ScalarTypes.PERCENT,
+                                    "Percentage points by which the new version's share of failed requests may be higher.")
+                            .defaultsTo("2%"),
+                    Key.of(
+                                    "max-extra-latency",
+                                    ScalarTypes.percent(999),
+                                    "How much longer the new version's median response time may be.")
+                            .defaultsTo("50%")),
             "Promotes a new compatible version step by step, or rolls it back. Replaces canary. {} turns it on with the"
                     + " defaults. Off by default.");
 
     static final Key<Values> ROLLOUT = Key.of(
             "rollout",
-            ObjectType.optional(GATE, PREFER, CANARY, CANARY_KEY, PIN, AUTOMATIC),
+            ObjectType.optional(
+                    Key.of(
+                                    "gate",
+                                    ScalarTypes.BOOLEAN,
+                                    "Lets a version wait that is not compatible with the one that serves.")
+                            .defaultsTo("true"),
+                    Key.of(
+                                    "prefer",
+                                    ScalarTypes.choice("preference", RolloutSettings.Prefer.class),
+                                    "Which of the compatible versions gets the requests. The others take those that it cannot. No effect with"
+                                            + " canary or automatic.")
+                            .defaultsTo("none"),
+                    Key.of(
+                            "canary",
+                            ScalarTypes.PERCENT,
+                            "Share of the clients for a new compatible version, until you promote it."),
+                    Key.of(
+                                    "canary-key",
+                                    BalanceSchema.HASH_KEY_TYPE,
+                                    "Requests with the same value get the same version. Without the value, the client's address counts.")
+                            .defaultsTo("client"),
+                    Key.of(
+                            "pin",
+                            PIN_TYPE,
+                            "Lets any client name the version that it wants, even one that waits. Off by default."),
+                    AUTOMATIC),
             "How a new version gets requests. See [Versions](../how-to/versions.md).");
 
     static final Key<Values> OWN_ROLLOUT = ROLLOUT.inherited();
@@ -113,38 +110,13 @@ final class RolloutSchema {
     /** What is wrong with a list of steps; empty if nothing is. */
     static Optional<String> fault(List<Integer> steps) {
         boolean valid = !steps.isEmpty()
-                && steps.size() <= MAX_STEPS
+                && steps.size() <= RolloutSettings.Automatic.MAX_STEPS
                 && steps.get(0) > 0
                 && steps.get(0) < 100
                 && IntStream.range(1, steps.size()).allMatch(i -> steps.get(i - 1) < steps.get(i));
         return valid
                 ? Optional.empty()
-                : Optional.of("must be 1 to " + MAX_STEPS
+                : Optional.of("must be 1 to " + RolloutSettings.Automatic.MAX_STEPS
                         + " growing shares that begin between 1% and 99%, such as 5%, 25%, 100%");
-    }
-
-    static RolloutSettings toSettings(Values rollout) {
-        return new RolloutSettings(
-                rollout.need(GATE),
-                rollout.need(PREFER),
-                rollout.find(CANARY).map(OptionalInt::of).orElse(OptionalInt.empty()),
-                rollout.need(CANARY_KEY),
-                rollout.find(PIN),
-                rollout.find(AUTOMATIC).map(RolloutSchema::automatic));
-    }
-
-    private static RolloutSettings.Automatic automatic(Values automatic) {
-        // A member with a join token may announce steps that nobody has checked.
-        List<Integer> steps = automatic.need(STEPS).stream()
-                .filter(step -> step > 0 && step < 100)
-                .sorted()
-                .limit(MAX_STEPS)
-                .toList();
-        return new RolloutSettings.Automatic(
-                steps.isEmpty() ? List.of(1) : steps,
-                automatic.need(STEP_TIME),
-                automatic.need(MIN_REQUESTS),
-                automatic.need(MAX_EXTRA_ERRORS),
-                automatic.need(MAX_EXTRA_LATENCY));
     }
 }

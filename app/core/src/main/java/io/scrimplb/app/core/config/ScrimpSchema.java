@@ -15,6 +15,7 @@ import io.scrimplb.membership.trust.JoinToken;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -151,14 +152,7 @@ public final class ScrimpSchema {
                     + " advertise-address; else off. For the applications of a load balancer: auto.");
     static final Key<Values> BACKEND_CONFIG = Key.of(
             "backend-config",
-            ObjectType.implied(
-                    APPLICATION_CONFIG_DIR,
-                    ALLOWED_DIRS,
-                    SleepSchema.ALLOWED_UNITS,
-                    DockerConfig.DOCKER,
-                    TUNNEL,
-                    BACKEND_TIMEOUTS,
-                    APPLICATIONS),
+            backendWith(List.of()),
             "The applications of this machine. A backend announces them; a load balancer [serves them itself](../how-to/applications.md).");
 
     static final ObjectType ROOT = ObjectType.implied(
@@ -184,6 +178,14 @@ public final class ScrimpSchema {
 
     private ScrimpSchema() {}
 
+    /** The type of {@code backend-config}, with the sections of the feature modules. */
+    static ObjectType backendWith(List<Key<?>> sections) {
+        List<Key<?>> keys = new ArrayList<>(List.of(APPLICATION_CONFIG_DIR, ALLOWED_DIRS, SleepSchema.ALLOWED_UNITS));
+        keys.addAll(sections);
+        keys.addAll(List.of(TUNNEL, BACKEND_TIMEOUTS, APPLICATIONS));
+        return new ObjectType(true, keys);
+    }
+
     /** Fills in the defaults that depend on the role. Shows both if the role is unknown. */
     static List<EffectiveValue> withRoleDefaults(List<EffectiveValue> values, Values root, Optional<Role> role) {
         Optional<Role> known = role.or(() -> role(root));
@@ -206,7 +208,7 @@ public final class ScrimpSchema {
         return root.find(LB).map(lb -> lb ? Role.LOAD_BALANCER : Role.BACKEND);
     }
 
-    static ScrimpConfig toConfig(Values root, List<ConfigSection> sections) {
+    static ScrimpConfig toConfig(Values root, ConfigSchema schema) {
         Optional<Optional<HostPort>> admin = root.find(ADMIN_ADDRESS);
         Values backend = root.need(BACKEND_CONFIG);
         return new ScrimpConfig(
@@ -230,7 +232,7 @@ public final class ScrimpSchema {
                         admin.isPresent() && admin.get().isEmpty(),
                         root.find(ADMIN_TOKEN),
                         root.need(GENERATE_ADMIN_TOKEN)),
-                LoadBalancerSchema.toConfig(root, sections),
+                LoadBalancerSchema.toConfig(root, schema.toRecords(Role.LOAD_BALANCER, root)),
                 new BackendConfig(
                         backend.find(APPLICATION_CONFIG_DIR),
                         backend.need(ALLOWED_DIRS),
@@ -240,6 +242,6 @@ public final class ScrimpSchema {
                                 .flatMap(values -> ApplicationSchema.toConfigs(values, AllowedDirs.ANY).stream())
                                 .toList(),
                         backend.find(TUNNEL),
-                        DockerConfig.of(backend)));
+                        schema.toRecords(Role.BACKEND, root)));
     }
 }

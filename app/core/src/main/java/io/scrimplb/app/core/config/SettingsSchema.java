@@ -69,41 +69,39 @@ final class SettingsSchema {
                 "must be a path such as /healthz without spaces and #, not " + QuotedText.quote(text));
     });
 
-    static final Key<String> HEALTH_PATH = Key.of(
-            "path",
-            PATH_AND_QUERY,
-            "Path to request. Without one, a check only connects. Not for protocol tcp and tls.");
-    static final Key<String> HEALTH_HOST = Key.of(
-            "host",
-            NetworkTypes.HOST_HEADER,
-            "Host header of the request; may have a port. Default: the application's first domain.");
-    static final Key<List<StatusRange>> HEALTH_STATUS = Key.of(
-                    "expected-status",
-                    new ListType<>("status codes and ranges", STATUS_RANGE),
-                    "Status codes of a healthy application.")
-            .defaultsTo("200-399");
-    static final Key<Duration> HEALTH_INTERVAL = Key.of(
-                    "interval", ScalarTypes.duration(SHORTEST_INTERVAL, HOUR), "Time between two checks.")
-            .defaultsTo("5s");
-    static final Key<Duration> HEALTH_TIMEOUT = Key.of(
-                    "timeout",
-                    ScalarTypes.duration(Duration.ofMillis(100), Duration.ofMinutes(1)),
-                    "Time limit of one check.")
-            .defaultsTo("2s");
-    static final Key<Integer> HEALTH_UP = Key.of(
-                    "up",
-                    ScalarTypes.integer(1, 100),
-                    "Number of successful checks in a row that make an endpoint healthy.")
-            .defaultsTo("2");
-    static final Key<Integer> HEALTH_DOWN = Key.of(
-                    "down",
-                    ScalarTypes.integer(1, 100),
-                    "Number of failed checks in a row that make an endpoint unhealthy. One refused connection is enough.")
-            .defaultsTo("3");
     static final Key<Values> HEALTH = Key.of(
             "health",
             ObjectType.optional(
-                    HEALTH_PATH, HEALTH_HOST, HEALTH_STATUS, HEALTH_INTERVAL, HEALTH_TIMEOUT, HEALTH_UP, HEALTH_DOWN),
+                    Key.of(
+                            "path",
+                            PATH_AND_QUERY,
+                            "Path to request. Without one, a check only connects. Not for protocol tcp and tls."),
+                    Key.of(
+                            "host",
+                            NetworkTypes.HOST_HEADER,
+                            "Host header of the request; may have a port. Default: the application's first domain."),
+                    Key.of(
+                                    "expected-status",
+                                    new ListType<>("status codes and ranges", STATUS_RANGE),
+                                    "Status codes of a healthy application.")
+                            .defaultsTo("200-399"),
+                    Key.of("interval", ScalarTypes.duration(SHORTEST_INTERVAL, HOUR), "Time between two checks.")
+                            .defaultsTo("5s"),
+                    Key.of(
+                                    "timeout",
+                                    ScalarTypes.duration(Duration.ofMillis(100), Duration.ofMinutes(1)),
+                                    "Time limit of one check.")
+                            .defaultsTo("2s"),
+                    Key.of(
+                                    "up",
+                                    ScalarTypes.integer(1, 100),
+                                    "Number of successful checks in a row that make an endpoint healthy.")
+                            .defaultsTo("2"),
+                    Key.of(
+                                    "down",
+                                    ScalarTypes.integer(1, 100),
+                                    "Number of failed checks in a row that make an endpoint unhealthy. One refused connection is enough.")
+                            .defaultsTo("3")),
             "Regular checks of every endpoint. {} only connects, every 5 seconds. Not for protocol udp.");
     static final Key<Integer> MAX_EJECTED = Key.of(
                     "max-ejected",
@@ -293,13 +291,13 @@ final class SettingsSchema {
         return new ApplicationSettings(
                 BalanceSchema.policy(values),
                 new HealthSpec(
-                        values.find(HEALTH).map(SettingsSchema::check),
+                        values.find(HEALTH).map(health -> health.to(HealthCheckSpec.class)),
                         values.need(MAX_EJECTED),
                         values.need(SLOW_START),
                         values.find(RETRY_TIMEOUT).flatMap(timeout -> timeout),
                         SiteSpec.UNKNOWN,
                         values.find(TimeoutSchema.OWN_TIMEOUTS)
-                                .map(TimeoutSchema::toSpec)
+                                .map(timeouts -> timeouts.to(EndpointTimeouts.class))
                                 .orElse(EndpointTimeouts.NONE),
                         reuse(values)),
                 new QueueSpec(
@@ -308,7 +306,7 @@ final class SettingsSchema {
                         values.need(QUEUE_TIMEOUT)),
                 filters,
                 values.find(RolloutSchema.ROLLOUT)
-                        .map(RolloutSchema::toSettings)
+                        .map(rollout -> rollout.to(RolloutSettings.class))
                         .orElse(RolloutSettings.DEFAULT));
     }
 
@@ -317,16 +315,5 @@ final class SettingsSchema {
             return HealthSpec.Reuse.NEVER;
         }
         return values.need(ALWAYS_REUSE) ? HealthSpec.Reuse.ALWAYS : HealthSpec.Reuse.IF_REPEATABLE;
-    }
-
-    private static HealthCheckSpec check(Values health) {
-        return new HealthCheckSpec(
-                health.find(HEALTH_PATH),
-                health.find(HEALTH_HOST),
-                health.need(HEALTH_STATUS),
-                health.need(HEALTH_INTERVAL),
-                health.need(HEALTH_TIMEOUT),
-                health.need(HEALTH_UP),
-                health.need(HEALTH_DOWN));
     }
 }

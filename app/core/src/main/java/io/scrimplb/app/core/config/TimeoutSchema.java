@@ -5,7 +5,6 @@ import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
-import io.scrimplb.proxy.spec.EndpointTimeouts;
 import java.time.Duration;
 
 /** The timeouts towards endpoints. The load balancer has them among its {@code timeouts}, and an application can replace them. */
@@ -39,19 +38,11 @@ final class TimeoutSchema {
                             + " always allowed.")
             .defaultsTo("10m");
 
-    private static final Key<Duration> OWN_CONNECT = CONNECT.inherited();
     static final Key<Duration> OWN_FIRST_BYTE = FIRST_BYTE.inherited();
-    private static final Key<Duration> OWN_TUNNEL_IDLE = TUNNEL_IDLE.inherited();
-
     static final Key<Values> OWN_TIMEOUTS = Key.of(
             "timeouts",
-            ObjectType.optional(OWN_CONNECT, OWN_FIRST_BYTE, OWN_TUNNEL_IDLE),
+            ObjectType.optional(CONNECT.inherited(), OWN_FIRST_BYTE, TUNNEL_IDLE.inherited()),
             "How long the load balancer waits for the application.");
 
     private TimeoutSchema() {}
-
-    /** @param own the value of {@link #OWN_TIMEOUTS} */
-    static EndpointTimeouts toSpec(Values own) {
-        return new EndpointTimeouts(own.find(OWN_CONNECT), own.find(OWN_FIRST_BYTE), own.find(OWN_TUNNEL_IDLE));
-    }
 }

@@ -91,18 +91,16 @@ public final class OrchestratorSchema implements ConfigSection {
             "actuator",
             ObjectType.optional(TYPE, START, COMMAND, URL, TOKEN, REGION, SIZE, IMAGE, SSH_KEYS, NETWORK),
             "How machines are made and removed.");
-    private static final Key<Duration> SUSTAIN = time("sustain", "1m", "How long a reason must last.");
-    private static final Key<Duration> COOL_DOWN =
-            time("cool-down", "5m", "How long the rules wait after a change, and after a change of master.");
-    private static final Key<Duration> JOIN_TIMEOUT =
-            time("join-timeout", "10m", "A new machine that is not ready by then is removed.");
-    private static final Key<Duration> DRAIN_TIME = time(
-            "drain-time",
-            "1m",
-            "How long a machine gets no new clients before it is stopped, and how long it then has to stop. Make it"
-                    + " longer than the TTL in DNS and than timeouts.drain.");
-    private static final Key<Duration> LOST_AFTER =
-            time("lost-after", "10m", "A machine of the orchestrator that is away for so long is removed.");
+    private static final List<Key<?>> TIMING = List.of(
+            time("sustain", "1m", "How long a reason must last."),
+            time("cool-down", "5m", "How long the rules wait after a change, and after a change of master."),
+            time("join-timeout", "10m", "A new machine that is not ready by then is removed."),
+            time(
+                    "drain-time",
+                    "1m",
+                    "How long a machine gets no new clients before it is stopped, and how long it then has to stop. Make it"
+                            + " longer than the TTL in DNS and than timeouts.drain."),
+            time("lost-after", "10m", "A machine of the orchestrator that is away for so long is removed."));
 
     private static final Key<String> NAME =
             Key.of("name", ScalarTypes.NAME, "Name of the application.").mandatory();
@@ -141,8 +139,8 @@ public final class OrchestratorSchema implements ConfigSection {
     }
 
     private static ObjectType group(Key<?>... own) {
-        List<Key<?>> keys = new ArrayList<>(
-                List.of(MIN, MAX, RULES, ACTUATOR, SUSTAIN, COOL_DOWN, JOIN_TIMEOUT, DRAIN_TIME, LOST_AFTER));
+        List<Key<?>> keys = new ArrayList<>(List.of(MIN, MAX, RULES, ACTUATOR));
+        keys.addAll(TIMING);
         keys.addAll(List.of(own));
         return new ObjectType(false, keys);
     }
@@ -235,15 +233,8 @@ public final class OrchestratorSchema implements ConfigSection {
                 domains,
                 group.need(MIN),
                 group.need(MAX),
-                group.need(RULES).stream()
-                        .map(rule -> new Rule(rule.find(METRIC), rule.find(QUERY), rule.need(ABOVE), rule.need(BELOW)))
-                        .toList(),
-                new Timing(
-                        group.need(SUSTAIN),
-                        group.need(COOL_DOWN),
-                        group.need(JOIN_TIMEOUT),
-                        group.need(DRAIN_TIME),
-                        group.need(LOST_AFTER)),
+                group.need(RULES).stream().map(rule -> rule.to(Rule.class)).toList(),
+                group.to(Timing.class),
                 group.find(ACTUATOR).map(OrchestratorSchema::toProvider));
     }
 

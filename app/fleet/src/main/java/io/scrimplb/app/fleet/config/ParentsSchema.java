@@ -98,7 +98,11 @@ public final class ParentsSchema implements ConfigSection {
         ConfigChecks checks = new ConfigChecks(problems);
         checks.checkProvider(parents, PROVIDER, PROVIDER_CONFIG);
         if (parents.is(PROVIDER, "dummy"::equals)) {
-            problems.add(parents, PROVIDER, "dummy finds no parents; use one of manual, file, s3, http, dns");
+            problems.add(
+                    parents,
+                    PROVIDER,
+                    "dummy stores no addresses, so this load balancer finds no parents; use manual and write their addresses in"
+                            + " provider-config, or use the provider that the parents use: file, s3, http or dns");
         }
         new SecretChecks(problems).checkStrength(root, parents, CLUSTER_SECRET);
         if (parents.has(CLUSTER_SECRET) && parents.has(JOIN_TOKEN)) {

@@ -21,15 +21,6 @@ public final class StoreSchema implements ConfigSection {
             ScalarTypes.TEXT,
             "The database, such as jdbc:postgresql://db1,db2/scrimp?sslmode=verify-full. Of several hosts, the primary"
                     + " is used. Required for postgresql.");
-    static final Key<String> USER = Key.of("user", ScalarTypes.TEXT, "Role of the load balancers in the database.")
-            .defaultsTo("scrimp");
-    static final Key<String> PASSWORD =
-            Key.of("password", ScalarTypes.TEXT, "Password of that role.").masked();
-    static final Key<Duration> TIMEOUT = Key.of(
-                    "timeout",
-                    ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofMinutes(1)),
-                    "How long to wait for a connection to the database, for an answer and for a probe.")
-            .defaultsTo("5s");
     static final Key<Duration> PROBE_INTERVAL = Key.of(
                     "probe-interval",
                     ScalarTypes.duration(Duration.ofMillis(100), Duration.ofHours(1)),
@@ -43,7 +34,20 @@ public final class StoreSchema implements ConfigSection {
 
     static final Key<Values> STORE = Key.of(
             "store",
-            ObjectType.implied(TYPE, URL, USER, PASSWORD, TIMEOUT, PROBE_INTERVAL, PULL_INTERVAL),
+            ObjectType.implied(
+                    TYPE,
+                    URL,
+                    Key.of("user", ScalarTypes.TEXT, "Role of the load balancers in the database.")
+                            .defaultsTo("scrimp"),
+                    Key.of("password", ScalarTypes.TEXT, "Password of that role.")
+                            .masked(),
+                    Key.of(
+                                    "timeout",
+                                    ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofMinutes(1)),
+                                    "How long to wait for a connection to the database, for an answer and for a probe.")
+                            .defaultsTo("5s"),
+                    PROBE_INTERVAL,
+                    PULL_INTERVAL),
             "Where the shared configuration is kept. A change needs a restart.");
 
     @Override
@@ -69,9 +73,7 @@ public final class StoreSchema implements ConfigSection {
     public StoreConfig toConfig(Values values, Values root) {
         return new StoreConfig(
                 values.need(TYPE),
-                values.find(URL)
-                        .map(url -> new StoreConfig.Login(
-                                url, values.need(USER), values.find(PASSWORD), values.need(TIMEOUT))),
+                values.find(URL).map(url -> values.to(StoreConfig.Login.class)),
                 values.need(PULL_INTERVAL),
                 values.need(PROBE_INTERVAL));
     }

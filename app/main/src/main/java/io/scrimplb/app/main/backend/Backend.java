@@ -4,6 +4,7 @@ import io.scrimplb.app.agent.announce.Announcer;
 import io.scrimplb.app.agent.announce.ApplicationTunnels;
 import io.scrimplb.app.agent.announce.HostedApplications;
 import io.scrimplb.app.agent.api.ApplicationResources;
+import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.core.admin.ApiTokens;
 import io.scrimplb.app.core.api.ReloadResource;
@@ -136,7 +137,7 @@ public final class Backend implements RunningRole {
         announcer.everySecond(context::runChecks);
         cluster.watchAddress(address -> announcer.moved(ClusterAddress.announced(config.cluster(), address)));
         if (announcer.announcement().applications().isEmpty()
-                && config.backend().docker().isEmpty()) {
+                && DockerConfig.of(config.backend()).isEmpty()) {
             log.warn(
                     "nothing to announce yet: name an application with scrimp add, with --app NAME=PORT, in \"applications\", or in a file of application-config-dir");
         }

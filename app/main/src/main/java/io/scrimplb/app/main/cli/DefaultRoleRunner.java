@@ -35,7 +35,7 @@ final class DefaultRoleRunner implements RoleRunner {
     @Override
     public int runLoadBalancer(LoadedConfig config, boolean replaces) {
         MemorySaver.start(
-                Role.LOAD_BALANCER, config.config().loadBalancer().limits().memoryBytes());
+                Role.LOAD_BALANCER, config.config().loadBalancer().limits().memory());
         return run(
                 config,
                 Role.LOAD_BALANCER,

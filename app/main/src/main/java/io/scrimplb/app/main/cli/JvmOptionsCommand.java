@@ -89,7 +89,7 @@ final class JvmOptionsCommand implements Callable<Integer> {
         }
         LoadedConfig config = context.loader().load(flags.request(Optional.of(asked)));
         LoadBalancerConfig own = config.config().loadBalancer();
-        MemoryPlan plan = MemoryPlan.ofThisMachine(asked, own.limits().memoryBytes());
+        MemoryPlan plan = MemoryPlan.ofThisMachine(asked, own.limits().memory());
         return own.tls().http3() ? plan.withHttp3() : plan;
     }
 

@@ -59,7 +59,7 @@ record RoleCommands(CommandContext context) {
                 config.config().loadBalancer().tls().acme().ifPresent(RoleCommands::logTerms);
             }
             StaticBackendLimit.check(config);
-            checkHeap(config.config().loadBalancer().limits().memoryBytes());
+            checkHeap(config.config().loadBalancer().limits().memory());
             return context.roles().runLoadBalancer(config, Boolean.TRUE.equals(replace.getValue()));
         });
     }

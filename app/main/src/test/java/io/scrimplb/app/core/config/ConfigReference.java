@@ -7,6 +7,7 @@ import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.membership.Role;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -60,8 +61,9 @@ final class ConfigReference {
     }
 
     private void loadBalancer() {
-        List<Key<?>> keys = new ArrayList<>(
-                LoadBalancerSchema.with(ScrimpModules.schema().sections()).keys());
+        List<Key<?>> keys =
+                new ArrayList<>(LoadBalancerSchema.with(ScrimpModules.schema().keys(Role.LOAD_BALANCER))
+                        .keys());
         keys.removeAll(LoadBalancerSchema.IGNORED);
         keys.removeIf(key -> SettingsSchema.DEFAULTS.contains(key) && !key.equals(SettingsSchema.FILTERS));
         table(
@@ -71,7 +73,11 @@ final class ConfigReference {
         below(
                 "load-balancer-config.",
                 keys.stream().filter(key -> !LARGER_FLEETS.contains(key.name())).toList());
-        below("", List.of(ScrimpSchema.BACKEND_CONFIG));
+        below(
+                "",
+                ScrimpModules.schema().root().keys().stream()
+                        .filter(key -> key.name().equals(ScrimpSchema.BACKEND_CONFIG.name()))
+                        .toList());
         table("Top level", "", ScrimpModules.schema().root().keys());
         page.append("\n# Larger fleets\n");
         below(

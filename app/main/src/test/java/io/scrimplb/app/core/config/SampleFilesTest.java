@@ -166,7 +166,7 @@ class SampleFilesTest {
                                 .withDomains(List.of("old.example.com"))
                                 .withListenPort(443))
                         .withAddresses(List.of(new HostPort("10.0.0.7", 8080))));
-        assertThat(balancer.limits().toSpec()).isEqualTo(LimitSpec.defaults());
+        assertThat(balancer.limitSpec()).isEqualTo(LimitSpec.defaults());
         assertThat(balancer.timeouts().toSpec()).isEqualTo(TimeoutSpec.defaults());
         assertThat(balancer.section(AccessLogConfig.class).orElseThrow())
                 .isEqualTo(new AccessLogConfig(AccessLogConfig.Format.JSON, Optional.empty(), 0, 5));
@@ -220,7 +220,7 @@ class SampleFilesTest {
         assertThat(config.seedSource().provider()).isEqualTo("dummy");
         assertThat(config.admin().addressFor(Role.LOAD_BALANCER)).contains(new HostPort("127.0.0.1", 9494));
         assertThat(config.loadBalancer().allowedListenPorts()).hasToString("[80, 443, 8000-8999]");
-        assertThat(config.loadBalancer().limits().toSpec()).isEqualTo(LimitSpec.defaults());
+        assertThat(config.loadBalancer().limitSpec()).isEqualTo(LimitSpec.defaults());
         assertThat(config.loadBalancer().timeouts().toSpec()).isEqualTo(TimeoutSpec.defaults());
         assertThat(config.loadBalancer()
                         .section(AccessLogConfig.class)

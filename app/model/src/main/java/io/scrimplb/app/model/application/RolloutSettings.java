@@ -45,8 +45,17 @@ public record RolloutSettings(
      */
     public record Automatic(
             List<Integer> steps, Duration stepTime, int minRequests, int maxExtraErrors, int maxExtraLatency) {
+        /** The largest number of steps. */
+        public static final int MAX_STEPS = 10;
+
+        /** Drops steps that are out of range and sorts the others, because a member with a join token may announce unchecked steps. */
         public Automatic {
-            steps = List.copyOf(steps);
+            List<Integer> valid = steps.stream()
+                    .filter(step -> step > 0 && step < 100)
+                    .sorted()
+                    .limit(MAX_STEPS)
+                    .toList();
+            steps = valid.isEmpty() ? List.of(1) : valid;
         }
     }
 

@@ -1,13 +1,26 @@
 package io.scrimplb.app.model.schema;
 
+import java.lang.reflect.RecordComponent;
 import java.util.Locale;
 
-/** The names of enum constants in a configuration: lower case, with dashes. */
+/** The names of enum constants and record components in a configuration: lower case, with dashes. */
 public final class ConfigNames {
     private ConfigNames() {}
 
     /** For example, {@code round-robin} for {@code ROUND_ROBIN}. */
     public static String of(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** For example, {@code cool-down} for {@code coolDown}. */
+    public static String of(RecordComponent component) {
+        StringBuilder name = new StringBuilder();
+        for (char letter : component.getName().toCharArray()) {
+            if (Character.isUpperCase(letter)) {
+                name.append('-');
+            }
+            name.append(Character.toLowerCase(letter));
+        }
+        return name.toString();
     }
 }

@@ -73,7 +73,7 @@ public final class SchemaReader {
 
     private Values object(ObjectType type, Mapping mapping, String path) {
         reportUnknownKeys(type, mapping, path);
-        Values values = new Values(path, mapping.origin());
+        Values values = new Values(type.keys(), path, mapping.origin());
         for (Key<?> key : type.keys()) {
             Optional<ConfigNode> written = find(key, mapping, path);
             written.ifPresent(node -> values.written(key, node));
@@ -172,7 +172,7 @@ public final class SchemaReader {
         if (scalars || elements.isEmpty()) {
             effective.add(new EffectiveValue(
                     path,
-                    secret ? QuotedText.MASK : converted.toString(),
+                    secret ? QuotedText.MASK : Values.expandPresets(converted).toString(),
                     node.origin(),
                     secret ? converted.toString().hashCode() : 0));
         }

@@ -6,34 +6,31 @@ import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
-import java.net.URI;
 import java.time.Duration;
-import java.util.List;
 
 /** The keys of {@code alerts}. */
 public final class AlertSchema implements ConfigSection {
-    static final Key<URI> URL = Key.of("url", ScalarTypes.URL, "Gets each message by HTTP POST.")
-            .mandatory()
-            .masked();
-    static final Key<AlertConfig.Format> FORMAT = Key.of(
-                    "format",
-                    ScalarTypes.choice("format", AlertConfig.Format.class),
-                    "json sends an object. ntfy sends text to a topic of ntfy, which shows it on phones.")
-            .defaultsTo("json");
-    static final Key<String> TOKEN = Key.of(
-                    "token", ScalarTypes.TEXT, "Is sent as Authorization: Bearer, if the receiver asks for it.")
-            .masked();
-    static final Key<List<Values>> WEBHOOKS = Key.of(
-            "webhooks", new ListType<>("webhooks", ObjectType.withShorthand(URL, FORMAT, TOKEN)), "Who is told.");
-    static final Key<Duration> AFTER = Key.of(
-                    "after",
-                    ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofDays(1)),
-                    "How long something has to be wrong before it is an incident. Raise it if restarts of your applications should cause no alert.")
-            .defaultsTo("5s");
+    private static final ObjectType WEBHOOK = ObjectType.withShorthand(
+            Key.of("url", ScalarTypes.URL, "Gets each message by HTTP POST.")
+                    .mandatory()
+                    .masked(),
+            Key.of(
+                            "format",
+                            ScalarTypes.choice("format", AlertConfig.Format.class),
+                            "json sends an object. ntfy sends text to a topic of ntfy, which shows it on phones.")
+                    .defaultsTo("json"),
+            Key.of("token", ScalarTypes.TEXT, "Is sent as Authorization: Bearer, if the receiver asks for it.")
+                    .masked());
 
     static final Key<Values> ALERTS = Key.of(
             "alerts",
-            ObjectType.implied(WEBHOOKS, AFTER),
+            ObjectType.implied(
+                    Key.of("webhooks", new ListType<>("webhooks", WEBHOOK), "Who is told."),
+                    Key.of(
+                                    "after",
+                                    ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofDays(1)),
+                                    "How long something has to be wrong before it is an incident. Raise it if restarts of your applications should cause no alert.")
+                            .defaultsTo("5s")),
             "Tells webhooks when an application loses its last endpoint, a certificate is not renewed or a load balancer"
                     + " is lost. Should be the same on all load balancers.");
 
@@ -49,10 +46,6 @@ public final class AlertSchema implements ConfigSection {
 
     @Override
     public AlertConfig toConfig(Values values, Values root) {
-        return new AlertConfig(
-                values.need(AFTER),
-                values.need(WEBHOOKS).stream()
-                        .map(each -> new AlertConfig.Webhook(each.need(URL), each.need(FORMAT), each.find(TOKEN)))
-                        .toList());
+        return values.to(AlertConfig.class);
     }
 }

@@ -52,7 +52,7 @@ final class ConfigMapper {
                 config.console().flatMap(ConsoleConfig::domain));
         RegistryPolicy.Forwarding forwarding = new RegistryPolicy.Forwarding(
                 listen.address(),
-                config.limits().toSpec(),
+                config.limitSpec(),
                 config.timeouts().toSpec(),
                 config.trustedProxies().stream().map(AddressRange::toString).toList(),
                 config.identityProxies().stream().map(AddressRange::toString).toList(),

@@ -2,7 +2,6 @@ package io.scrimplb.app.routing.problems;
 
 import io.scrimplb.app.core.certificates.CertificateSource;
 import io.scrimplb.app.core.certificates.CertificateStatus;
-import io.scrimplb.app.core.config.DockerConfig;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.process.PortWatch;
 import io.scrimplb.app.core.process.Problem;
@@ -180,7 +179,7 @@ public final class ProblemMonitor {
         return members.stream()
                 .filter(member -> !ReportedProblems.isTenant(member))
                 .filter(member -> reported.of(member).problems().stream()
-                        .anyMatch(entry -> entry.message().startsWith(DockerConfig.OUTAGE)))
+                        .anyMatch(entry -> entry.message().startsWith(EndpointProblems.ENGINE_OUTAGE)))
                 .map(ReportedProblems::name)
                 .findFirst();
     }

@@ -451,7 +451,7 @@ final class SpecDerivation {
                 .map(check -> new HealthCheckSpec(
                         check.path().filter(path -> protocol.isHttp()),
                         check.host(),
-                        check.expected(),
+                        check.expectedStatus(),
                         check.interval(),
                         check.timeout(),
                         check.up(),

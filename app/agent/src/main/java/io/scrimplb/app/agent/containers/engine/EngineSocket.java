@@ -1,6 +1,6 @@
 package io.scrimplb.app.agent.containers.engine;
 
-import io.scrimplb.app.core.config.DockerConfig;
+import io.scrimplb.app.agent.config.DockerSchema;
 import io.scrimplb.app.model.schema.BadValueException;
 import java.io.IOException;
 import java.net.SocketAddress;
@@ -31,7 +31,7 @@ public final class EngineSocket {
             String value = environment.getOrDefault(variable, "");
             try {
                 if (!value.isEmpty()) {
-                    return DockerConfig.parseSocket(value);
+                    return DockerSchema.parseSocket(value);
                 }
             } catch (BadValueException bad) {
                 throw new IOException(

@@ -1,0 +1,102 @@
+package io.scrimplb.app.agent.config;
+
+import io.scrimplb.app.agent.config.DockerConfig.Labels;
+import io.scrimplb.app.core.config.ConfigSection;
+import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.ConfigNames;
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.schema.ConfigNode.Scalar;
+import io.scrimplb.app.model.schema.ConfigNode.Sequence;
+import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.Role;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The keys of {@code backend-config.docker}. */
+public final class DockerSchema implements ConfigSection {
+    private static final String TCP = "tcp://";
+
+    private static final ScalarType<SocketAddress> ADDRESS =
+            new ScalarType<>("unix:PATH or tcp://HOST:PORT", DockerSchema::parseSocket);
+    private static final Key<Boolean> ENABLED = Key.of(
+                    "enabled", ScalarTypes.BOOLEAN, "Whether the backend follows the engine.")
+            .defaultsTo("true");
+    private static final Key<List<Labels>> LABELS = Key.of(
+            "labels",
+            new ListType<>("scrimp, traefik, virtual-host", ScalarTypes.choice("kind of labels", Labels.class)),
+            "Labels of other programs to read too: traefik, and virtual-host for the variables of nginx-proxy.");
+    private static final Key<Values> DOCKER = Key.of(
+            DockerConfig.NAME,
+            ObjectType.withShorthand(
+                    ENABLED,
+                    Key.of(
+                            "socket",
+                            ADDRESS,
+                            "Where the engine listens. Default: DOCKER_HOST, else the usual sockets of Docker and Podman."),
+                    LABELS,
+                    Key.of(
+                                    "trust-images",
+                                    ScalarTypes.BOOLEAN,
+                                    "Whether labels and variables that a container inherits from its image count as its own. Any image can then claim names and domains.")
+                            .defaultsTo("false")),
+            "Announces the containers of Docker or Podman by their labels. Only a backend does, never a load balancer. Off by default. See [Containers](../how-to/docker.md).");
+
+    @Override
+    public Key<Values> key() {
+        return DOCKER;
+    }
+
+    @Override
+    public Role role() {
+        return Role.BACKEND;
+    }
+
+    /** {@code --docker} without the labels of other programs leaves the key {@code labels} of the file as it is. */
+    @Override
+    public Optional<Mapping> fromFlags(Overrides flags) {
+        if (flags.docker().isEmpty()) {
+            return Optional.empty();
+        }
+        String labels = flags.docker().get();
+        ValueOrigin flag = new ValueOrigin.Flag("--docker");
+        Scalar on = Scalar.of(flag, "true");
+        return Optional.of(Mapping.of(
+                flag,
+                labels.equals(ConfigNames.of(Labels.SCRIMP))
+                        ? Map.of(ENABLED.name(), on)
+                        : Map.of(ENABLED.name(), on, LABELS.name(), Sequence.ofCommaSeparated(labels, flag))));
+    }
+
+    @Override
+    public DockerConfig toConfig(Values docker, Values root) {
+        return docker.to(DockerConfig.class);
+    }
+
+    /** Reads an address in the form of {@code DOCKER_HOST}. */
+    public static SocketAddress parseSocket(String text) throws BadValueException {
+        if (text.startsWith(TCP)) {
+            HostPort address = NetworkTypes.HOST_PORT.parse(text.substring(TCP.length()));
+            return InetSocketAddress.createUnresolved(address.host(), address.port());
+        }
+        String path = text.replaceFirst("^unix:(//)?", "");
+        if (!path.startsWith("/")) {
+            throw new BadValueException("must be a socket such as unix:///run/docker.sock, or tcp://HOST:PORT, not "
+                    + QuotedText.quote(text));
+        }
+        return UnixDomainSocketAddress.of(ScalarTypes.FILE.parse(path));
+    }
+}
