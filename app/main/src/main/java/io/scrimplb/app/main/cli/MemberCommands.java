@@ -43,16 +43,16 @@ record MemberCommands(CommandContext context) {
             TextTable table =
                     new TextTable("NAME", "ROLE", "STATE", "ADDRESS", "PATH", "VERSION", "JOINED BY", "ID", "LIMITS");
             answer.path("machines")
-                    .forEach(one -> table.row(
-                            one.path("name").asText(),
-                            one.path("role").asText(),
-                            one.path("state").asText(),
-                            one.path("address").asText("-"),
-                            one.path("path").asText("-"),
-                            one.path("version").asText("-"),
-                            orDash(one.path("joined-by").asText()),
-                            id(one),
-                            limits(one)));
+                    .forEach(machine -> table.row(
+                            machine.path("name").asText(),
+                            machine.path("role").asText(),
+                            machine.path("state").asText(),
+                            machine.path("address").asText("-"),
+                            machine.path("path").asText("-"),
+                            machine.path("version").asText("-"),
+                            orDash(machine.path("joined-by").asText()),
+                            id(machine),
+                            limits(machine)));
             return table;
         });
     }
@@ -66,13 +66,13 @@ record MemberCommands(CommandContext context) {
         return listing(spec, TOKENS, answer -> {
             TextTable table = new TextTable("ID", "NAME", "KIND", "ROLE", "EXPIRES", "LIMITS");
             answer.path("tokens")
-                    .forEach(one -> table.row(
-                            id(one),
-                            orDash(one.path("name").asText()),
-                            one.path("kind").asText(),
-                            one.path("role").asText(),
-                            one.path("expires").asText("-"),
-                            limits(one)));
+                    .forEach(token -> table.row(
+                            id(token),
+                            orDash(token.path("name").asText()),
+                            token.path("kind").asText(),
+                            token.path("role").asText(),
+                            token.path("expires").asText("-"),
+                            limits(token)));
             return table;
         });
     }
@@ -172,21 +172,22 @@ record MemberCommands(CommandContext context) {
 
     private static String names(JsonNode machines, String state) {
         return StreamSupport.stream(machines.spliterator(), false)
-                .filter(one -> one.path("state").asText().equals(state))
-                .map(one -> one.path("name").asText() + " (" + one.path("role").asText() + ")")
+                .filter(machine -> machine.path("state").asText().equals(state))
+                .map(machine -> machine.path("name").asText() + " ("
+                        + machine.path("role").asText() + ")")
                 .collect(Collectors.joining(", "));
     }
 
-    private static String id(JsonNode one) {
-        String id = one.path("id").asText();
+    private static String id(JsonNode entry) {
+        String id = entry.path("id").asText();
         return orDash(id.substring(0, Math.min(id.length(), CredentialDirectory.SHORT_ID)));
     }
 
-    private static String limits(JsonNode one) {
+    private static String limits(JsonNode entry) {
         List<String> all = new ArrayList<>();
-        one.path("limits").path("domains").forEach(domain -> all.add(domain.asText()));
-        one.path("limits").path("ports").forEach(ports -> all.add("@" + ports.asText()));
-        one.path("limits").path("addresses").forEach(network -> all.add("at " + network.asText()));
+        entry.path("limits").path("domains").forEach(domain -> all.add(domain.asText()));
+        entry.path("limits").path("ports").forEach(ports -> all.add("@" + ports.asText()));
+        entry.path("limits").path("addresses").forEach(network -> all.add("at " + network.asText()));
         all.remove("@" + TokenFlags.ANY_PORT.get(0));
         return orDash(String.join(", ", all));
     }

@@ -9,14 +9,15 @@ import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.store.credentials.AccessControl;
 import io.scrimplb.app.core.store.credentials.MemberListing;
-import io.scrimplb.app.monitoring.report.FleetPart;
 import io.scrimplb.app.monitoring.report.FleetView;
+import io.scrimplb.app.monitoring.report.HostReport;
 import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.traffic.TrafficStats;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.ClusterView;
@@ -37,15 +38,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The machines of the cluster: who may get in, how each is reached, and how it is doing. Thread-safe. */
 public final class MachineResource implements Feature, MembershipEvents {
     /** Names of applications that are listed of a machine. */
     private static final int MAX_APPLICATIONS = 10;
-
-    private static final double PRECISION = 1e3;
 
     /** What one member serves. */
     private static final class Offered {
@@ -102,7 +100,7 @@ public final class MachineResource implements Feature, MembershipEvents {
     }
 
     private JsonNode machines() {
-        JsonNode loadBalancers = fleet.read(FleetPart.MACHINES, "").path(FleetPart.MACHINES.label());
+        List<HostReport.Entry> loadBalancers = fleet.hosts();
         AdminStatus status = fleet.recentStatus();
         Map<String, MemberStatus> members = new HashMap<>();
         status.members().forEach(member -> members.put(member.id(), member));
@@ -116,16 +114,16 @@ public final class MachineResource implements Feature, MembershipEvents {
         Map<String, Instant> departures = fleet.departures();
         ObjectNode answer = JsonNodeFactory.instance.objectNode();
         ArrayNode list = answer.putArray("machines");
-        for (MemberListing one : access.directory().members()) {
-            ObjectNode row = list.addObject().put("name", one.name()).put("role", one.role());
-            row.put("id", one.credential()).put("joined-by", one.joinedBy());
-            row.put("state", one.present().isEmpty() ? "away" : one.hasPresentSecret() ? "up" : "old-secret");
-            one.present().ifPresent(member -> row.put("address", AddressText.of(member.address())));
-            ClaimsJson.write(one.claims(), row.putObject("limits"));
-            row.put("tenant", !one.claims().isOperator());
+        for (MemberListing listing : access.directory().members()) {
+            ObjectNode row = list.addObject().put("name", listing.name()).put("role", listing.role());
+            row.put("id", listing.credential()).put("joined-by", listing.joinedBy());
+            row.put("state", listing.present().isEmpty() ? "away" : listing.hasPresentSecret() ? "up" : "old-secret");
+            listing.present().ifPresent(member -> row.put("address", AddressText.of(member.address())));
+            ClaimsJson.write(listing.claims(), row.putObject("limits"));
+            row.put("tenant", !listing.claims().isOperator());
             MemberStatus member =
-                    one.present().map(present -> members.get(present.id())).orElse(null);
-            String host = member == null ? one.name() : member.host();
+                    listing.present().map(present -> members.get(present.id())).orElse(null);
+            String host = member == null ? listing.name() : member.host();
             row.put("host", host).put("self", member != null && member.self());
             row.put(
                     "service",
@@ -135,14 +133,14 @@ public final class MachineResource implements Feature, MembershipEvents {
                             .toLowerCase(Locale.ROOT));
             if (member != null) {
                 describe(member, offered.getOrDefault(member.handle(), new Offered()), loadBalancers, row);
-            } else if (one.present().isEmpty() && departures.containsKey(host)) {
+            } else if (listing.present().isEmpty() && departures.containsKey(host)) {
                 row.put("last-seen", departures.get(host).toString());
             }
         }
         return answer;
     }
 
-    private void describe(MemberStatus member, Offered offered, JsonNode loadBalancers, ObjectNode row) {
+    private void describe(MemberStatus member, Offered offered, List<HostReport.Entry> loadBalancers, ObjectNode row) {
         row.put("member", member.handle()).put("application-count", offered.count);
         offered.first.forEach(row.putArray("applications")::add);
         InetAddress address = host(member.address());
@@ -157,15 +155,15 @@ public final class MachineResource implements Feature, MembershipEvents {
         Optional.ofNullable(versions.get(member.id())).ifPresent(version -> row.put("version", version));
         conditions
                 .hostLoad(member.id())
-                .ifPresent(load -> row.put("cpu", Math.round(load.cpu() * PRECISION) / PRECISION)
-                        .put("memory", Math.round(load.memory() * PRECISION) / PRECISION));
+                .ifPresent(load -> row.put("cpu", TrafficStats.rounded(load.cpu()))
+                        .put("memory", TrafficStats.rounded(load.memory())));
         int inFlight = 0;
-        for (JsonNode report : loadBalancers) {
-            inFlight += report.path("in-flight").path(member.handle()).asInt();
-            if (report.path("id").asText().equals(member.id())) {
-                Stream.of("version", "cpu", "memory")
-                        .filter(report::has)
-                        .forEach(field -> row.set(field, report.get(field)));
+        for (HostReport.Entry report : loadBalancers) {
+            inFlight += report.inFlight().getOrDefault(member.handle(), 0);
+            if (report.id().equals(member.id())) {
+                row.put("version", report.version());
+                report.cpu().ifPresent(cpu -> row.put("cpu", cpu));
+                report.memory().ifPresent(memory -> row.put("memory", memory));
             }
         }
         row.put("in-flight", inFlight);

@@ -12,6 +12,7 @@ import io.scrimplb.app.core.cli.TextTable;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
+import io.scrimplb.app.monitoring.report.RequestEntry;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -32,9 +33,9 @@ final class ApplicationDetails {
     ApplicationDetails(ProcessApi process, StatusReader reader, String name) {
         ObjectNode fleet = reader.read();
         this.all = JsonNodeFactory.instance.objectNode();
-        copy(fleet, "applications", one -> one.path("name").asText().equals(name));
+        copy(fleet, "applications", entry -> entry.path("name").asText().equals(name));
         String subject = Subject.application(name).toString();
-        copy(fleet, "problems", one -> one.path("object").asText().equals(subject));
+        copy(fleet, "problems", entry -> entry.path("object").asText().equals(subject));
         if (all.path("applications").isEmpty()) {
             // An application that was refused has only its problem.
             throw all.path("problems").isEmpty()
@@ -98,7 +99,8 @@ final class ApplicationDetails {
                 "PROBLEMS",
                 view.problems().stream().map(ProblemEntry::sentence).toList());
         List<String> failures = new ArrayList<>();
-        all.path("requests").forEach(request -> failures.add(LogsCommand.line(request)));
+        all.path("requests")
+                .forEach(request -> failures.add(LogsCommand.line(ProcessApi.bind(request, RequestEntry.class))));
         section(out, "LAST FAILURES", failures.stream().limit(MAX_FAILURES).toList());
         section(out, "LOAD BALANCERS THAT DO NOT ANSWER", view.unanswered());
     }

@@ -1,7 +1,6 @@
 package io.scrimplb.app.monitoring.cli;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.cli.AdminClient;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
@@ -11,11 +10,13 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessSearch;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
+import io.scrimplb.app.monitoring.api.DoctorResource.Findings;
 import io.scrimplb.app.monitoring.doctor.Diagnosis;
 import io.scrimplb.app.monitoring.doctor.Diagnosis.Level;
 import io.scrimplb.app.monitoring.doctor.Doctor;
 import io.scrimplb.app.monitoring.doctor.OfflineChecks;
 import io.scrimplb.membership.Role;
+import io.scrimplb.seed.io.JsonBindingException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -90,15 +91,8 @@ public final class DoctorCommand implements Callable<Integer> {
             throw new CommandFailure(ExitCode.FAILURE, process.refusal(reply));
         }
         try {
-            List<Diagnosis> findings = new ArrayList<>();
-            for (JsonNode check : reply.json().path("checks")) {
-                findings.add(new Diagnosis(
-                        check.path("check").asText(),
-                        Level.of(check.path("level").asText()),
-                        check.path("message").asText()));
-            }
-            return findings;
-        } catch (JsonProcessingException e) {
+            return Findings.JSON.fromTree(reply.json(), Findings.class).checks();
+        } catch (JsonProcessingException | JsonBindingException e) {
             throw new CommandFailure(ExitCode.FAILURE, process.address() + " is no load balancer or backend");
         }
     }

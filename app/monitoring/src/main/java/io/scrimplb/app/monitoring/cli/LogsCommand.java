@@ -11,7 +11,9 @@ import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
+import io.scrimplb.app.monitoring.report.RequestEntry;
 import io.scrimplb.membership.Role;
+import io.scrimplb.seed.io.JsonBinding;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -101,7 +103,7 @@ public final class LogsCommand implements Callable<Integer> {
         ProcessApi process = ProcessApi.of(loaded, Role.LOAD_BALANCER);
         application.get().ifPresent(process::application);
         long answered = System.nanoTime();
-        List<JsonNode> past = fresh(process, 0);
+        List<RequestEntry> past = fresh(process, 0);
         int wanted = Objects.requireNonNullElse(lines.<Integer>getValue(), DEFAULT_LINES);
         print(past.subList(Math.max(0, past.size() - wanted), past.size()));
         if (past.isEmpty() && !follow.getAsBoolean()) {
@@ -123,7 +125,7 @@ public final class LogsCommand implements Callable<Integer> {
     }
 
     /** The requests that no earlier answer had, the oldest first. */
-    private List<JsonNode> fresh(ProcessApi process, long withinSeconds) {
+    private List<RequestEntry> fresh(ProcessApi process, long withinSeconds) {
         JsonNode answer = process.get(
                 LOG + "?limit=" + LogQuery.MAX_LIMIT + "&within=" + withinSeconds + "&errors=" + errors.getAsBoolean()
                         + "&application=" + ProcessApi.encoded(application.get().orElse("")));
@@ -132,10 +134,11 @@ public final class LogsCommand implements Callable<Integer> {
                 unanswered.isEmpty()
                         ? ""
                         : "the requests of " + unanswered.path(0).asText() + " are missing: it does not answer");
-        List<JsonNode> fresh = new ArrayList<>();
-        for (JsonNode request : answer.path("log")) {
+        List<RequestEntry> fresh = new ArrayList<>();
+        for (JsonNode entry : answer.path("log")) {
+            RequestEntry request = ProcessApi.bind(entry, RequestEntry.class);
             // With the time, because the serial numbers begin again after a restart.
-            if (seen.add(request.path("load-balancer") + " " + request.path("serial") + " " + request.path("time"))) {
+            if (seen.add(request.loadBalancer() + " " + request.serial() + " " + request.time())) {
                 fresh.add(request);
             }
         }
@@ -154,29 +157,26 @@ public final class LogsCommand implements Callable<Integer> {
         trouble = text;
     }
 
-    private void print(List<JsonNode> requests) {
-        for (JsonNode request : requests) {
-            context.out().println(json.getAsBoolean() ? request.toString() : line(request));
+    private void print(List<RequestEntry> requests) {
+        for (RequestEntry request : requests) {
+            context.out().println(json.getAsBoolean() ? JsonBinding.STANDARD.toText(request) : line(request));
         }
         context.out().flush();
     }
 
     /** One request for people, with the time of this machine's zone. */
-    static String line(JsonNode request) {
-        int status = request.path("status").asInt();
-        long omitted = request.path("omitted").asLong();
+    static String line(RequestEntry request) {
+        long omitted = Objects.requireNonNullElse(request.omitted(), 0L);
         return "%s  %-12s %3s %6s  %s%s %s%s%s"
                 .formatted(
-                        TIME.format(Instant.parse(request.path("time").asText()).atZone(ZoneId.systemDefault())),
-                        request.path("application").asText("-"),
-                        status == 0 ? "-" : status,
-                        FigureText.time(request.path("duration-seconds").asDouble()),
-                        request.has("client")
-                                ? "%-15s  ".formatted(request.path("client").asText())
-                                : "",
-                        request.path("method").asText(),
-                        request.path("url").asText(),
-                        request.has("error") ? "  " + request.path("error").asText() : "",
+                        TIME.format(Instant.parse(request.time()).atZone(ZoneId.systemDefault())),
+                        Objects.requireNonNullElse(request.application(), "-"),
+                        request.status() == 0 ? "-" : request.status(),
+                        FigureText.time(request.durationSeconds()),
+                        request.client() == null ? "" : "%-15s  ".formatted(request.client()),
+                        request.method(),
+                        request.url(),
+                        request.error() == null ? "" : "  " + request.error(),
                         omitted > 0 ? "  (after " + omitted + " that were not kept)" : "");
     }
 }

@@ -81,12 +81,12 @@ public final class FleetView implements Feature {
             case SEEDS -> Entries.write(local.seeds());
             case PROBLEMS -> Entries.write(local.problems());
             case EVENTS -> events.since(argument);
-            case REQUESTS -> local.requests(argument);
-            case LOG -> local.log(LogQuery.parse(argument));
+            case REQUESTS -> Entries.write(local.requests(argument));
+            case LOG -> Entries.write(local.log(LogQuery.parse(argument)));
             case HISTORY -> history.read(HistoryQuery.parse(argument));
             case OVERVIEW -> usage.overview(OverviewQuery.parse(argument));
             case USAGE -> usage.days(argument);
-            case MACHINES -> host.read(local.recentStatus());
+            case MACHINES -> Entries.write(Stream.of(host.read(local.recentStatus())));
         };
         this.exchange = new FleetExchange(source, peers, Worker.named("fleet"), limit, clock);
     }
@@ -118,6 +118,11 @@ public final class FleetView implements Feature {
     /** Returns the problems of all load balancers, errors first and then the oldest. */
     public List<ProblemEntry> problems() {
         return Entries.read(read(FleetPart.PROBLEMS, "").path(FleetPart.PROBLEMS.label()), ProblemEntry.class);
+    }
+
+    /** Returns what each load balancer reports about its host. */
+    public List<HostReport.Entry> hosts() {
+        return Entries.read(read(FleetPart.MACHINES, "").path(FleetPart.MACHINES.label()), HostReport.Entry.class);
     }
 
     /** See {@link LocalReport#recentStatus}. */

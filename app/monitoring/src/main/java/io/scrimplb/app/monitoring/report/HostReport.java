@@ -1,8 +1,5 @@
 package io.scrimplb.app.monitoring.report;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.routing.condition.HostLoadMeter;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
@@ -18,25 +15,28 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /** What this load balancer says about machines: the load of its own, and what it has in flight to each member. Thread-safe. */
-final class HostReport {
-    /** The share of the processor is that since the last question. If that is longer ago, it is measured anew, */
+public final class HostReport {
+    /**
+     * @param id of the load balancer as a member; empty before it has joined
+     * @param cpu the busy share of the host's processors, from 0 to 1
+     * @param memory the used share of the host's memory, from 0 to 1
+     * @param inFlight requests and connections, by the handle of the member that has them
+     */
+    public record Entry(
+            String version, String id, Optional<Double> cpu, Optional<Double> memory, Map<String, Integer> inFlight) {}
+
+    /** Processor load is the average since the previous report. If that report is older than this, a new measurement starts. */
     private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** for this time. */
+    /** The duration of a new measurement. */
     private static final long MEASURING_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private @Nullable HostLoadMeter meter;
     private long measuredNanos;
     private Optional<HostLoad> load = Optional.empty();
 
-    /** One entry. May block for a moment. */
-    ArrayNode read(AdminStatus status) {
-        ArrayNode entries = JsonNodeFactory.instance.arrayNode();
-        ObjectNode entry = entries.addObject().put("version", status.version());
-        status.members().stream().filter(MemberStatus::self).forEach(self -> entry.put("id", self.id()));
-        measure()
-                .ifPresent(host -> entry.put("cpu", TrafficStats.rounded(host.cpu()))
-                        .put("memory", TrafficStats.rounded(host.memory())));
+    /** May block for the duration of a measurement. */
+    Entry read(AdminStatus status) {
         Map<String, Integer> inFlight = new HashMap<>();
         for (ApplicationStatus application : status.applications()) {
             for (EndpointStatus endpoint : application.endpoints()) {
@@ -45,8 +45,17 @@ final class HostReport {
                 }
             }
         }
-        inFlight.forEach(entry.putObject("in-flight")::put);
-        return entries;
+        Optional<HostLoad> measured = measure();
+        return new Entry(
+                status.version(),
+                status.members().stream()
+                        .filter(MemberStatus::self)
+                        .map(MemberStatus::id)
+                        .findAny()
+                        .orElse(""),
+                measured.map(host -> TrafficStats.rounded(host.cpu())),
+                measured.map(host -> TrafficStats.rounded(host.memory())),
+                inFlight);
     }
 
     private synchronized Optional<HostLoad> measure() {

@@ -2,9 +2,6 @@ package io.scrimplb.app.monitoring.report;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.management.OperatingSystemMXBean;
 import io.scrimplb.app.core.metrics.ProcessMetrics;
 import io.scrimplb.app.model.application.Route;
@@ -51,7 +48,6 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class LocalReport {
-    private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
     private static final double MILLIS_PER_SECOND = 1e3;
     /** Domains of an application in the list of all applications. Some have thousands. */
     static final int MAX_DOMAINS = 20;
@@ -61,7 +57,6 @@ public final class LocalReport {
 
     private static final double NANOS_PER_SECOND = 1e9;
 
-    /** Always with milliseconds, so that times can be sorted as texts. */
     private static final DateTimeFormatter MILLIS =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'").withZone(ZoneOffset.UTC);
 
@@ -262,32 +257,22 @@ public final class LocalReport {
     }
 
     /** @param only name of an application; empty for all */
-    ArrayNode requests(String only) {
+    Stream<RequestEntry> requests(String only) {
         List<SampledRequest> requests = sampler.latest(only);
         Map<String, EndpointStatus> endpoints = endpointsOf(requests);
-        ArrayNode entries = JSON.arrayNode();
-        requests.stream().limit(MAX_REQUESTS).forEach(request -> write(request, endpoints, entries.addObject()));
-        return entries;
+        return requests.stream().limit(MAX_REQUESTS).map(request -> entry(request, endpoints, null));
     }
 
-    ArrayNode log(LogQuery query) {
+    Stream<RequestEntry> log(LogQuery query) {
         List<SampledRequest> requests = sampler.log(query);
         Map<String, EndpointStatus> endpoints = endpointsOf(requests);
-        ArrayNode entries = JSON.arrayNode();
-        requests.stream()
+        return requests.stream()
                 .filter(request -> query.matches(request, label(request, endpoints)))
                 .limit(query.limit())
-                .forEach(request -> {
-                    ObjectNode entry = write(request, endpoints, entries.addObject());
-                    entry.put("serial", request.place().serial())
-                            .put("omitted", request.place().omitted());
-                    InetAddress client = request.client();
-                    put(entry, "client", client == null || !query.clients() ? null : client.getHostAddress());
-                });
-        return entries;
+                .map(request -> entry(request, endpoints, query));
     }
 
-    /** By application, a blank, and address. */
+    /** Returns the endpoints of the requests' applications. The key is the application's name, a space, and the address. */
     private Map<String, EndpointStatus> endpointsOf(List<SampledRequest> requests) {
         Set<@Nullable String> names = new HashSet<>();
         requests.forEach(request -> names.add(request.application()));
@@ -308,24 +293,27 @@ public final class LocalReport {
         return endpoint != null ? endpoint.label() : address == null ? null : EndpointLabels.ofUnknown(address);
     }
 
-    private static ObjectNode write(SampledRequest request, Map<String, EndpointStatus> endpoints, ObjectNode entry) {
+    /** @param log null if the entry is not for the log */
+    private static RequestEntry entry(
+            SampledRequest request, Map<String, EndpointStatus> endpoints, @Nullable LogQuery log) {
         EndpointStatus endpoint = endpoints.get(request.application() + ' ' + request.endpoint());
-        entry.put("time", MILLIS.format(request.time()));
-        put(entry, "application", request.application());
-        entry.put("method", request.method()).put("url", request.url());
-        entry.put("status", request.status());
-        entry.put("duration-seconds", TrafficStats.rounded(request.durationNanos() / NANOS_PER_SECOND));
-        put(entry, "endpoint", request.endpoint());
-        put(entry, "label", label(request, endpoints));
-        put(entry, "member", endpoint == null ? null : endpoint.member());
-        put(entry, "error", request.error());
-        put(entry, "request-id", request.requestId());
-        return entry.put("slow", request.slow());
-    }
-
-    private static void put(ObjectNode entry, String field, @Nullable String text) {
-        if (text != null) {
-            entry.put(field, text);
-        }
+        InetAddress client = log != null && log.clients() ? request.client() : null;
+        return new RequestEntry(
+                MILLIS.format(request.time()),
+                request.application(),
+                request.method(),
+                request.url(),
+                request.status(),
+                TrafficStats.rounded(request.durationNanos() / NANOS_PER_SECOND),
+                request.endpoint(),
+                label(request, endpoints),
+                endpoint == null ? null : endpoint.member(),
+                request.error(),
+                request.requestId(),
+                request.slow(),
+                log == null ? null : request.place().serial(),
+                log == null ? null : request.place().omitted(),
+                client == null ? null : client.getHostAddress(),
+                "");
     }
 }

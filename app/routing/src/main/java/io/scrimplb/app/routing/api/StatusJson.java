@@ -1,9 +1,10 @@
 package io.scrimplb.app.routing.api;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
@@ -13,9 +14,8 @@ import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.routing.status.CertificateEntry;
 import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.app.routing.status.ProblemEntry;
-import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.PortRange;
+import io.scrimplb.membership.wire.ClaimsJson;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonTrees;
@@ -40,28 +40,19 @@ public final class StatusJson {
             @JsonUnwrapped MemberEntry entry,
             boolean self,
             @Nullable String trust,
-            @Nullable Limits claims) {
+            @Nullable ObjectNode claims) {
         static Member of(MemberStatus member, boolean secured) {
             MemberEntry entry = MemberEntry.of(member);
             Claims claims = member.claims();
             if (!secured || claims == null) {
                 return new Member(entry, member.self(), secured ? null : "none", null);
             }
-            return claims.unlimited()
-                    ? new Member(entry, member.self(), "secret", null)
-                    : new Member(entry, member.self(), "token", Limits.of(claims));
-        }
-    }
-
-    private record Limits(
-            List<String> domains,
-            List<String> ports,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<String> addresses) {
-        static Limits of(Claims claims) {
-            return new Limits(
-                    List.copyOf(claims.domains()),
-                    claims.ports().stream().map(PortRange::toString).toList(),
-                    claims.addresses().stream().map(AddressRange::toString).toList());
+            if (claims.unlimited()) {
+                return new Member(entry, member.self(), "secret", null);
+            }
+            ObjectNode limits = JsonNodeFactory.instance.objectNode();
+            ClaimsJson.write(claims, limits);
+            return new Member(entry, member.self(), "token", limits);
         }
     }
 
