@@ -1,5 +1,6 @@
 package io.scrimplb.membership;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -32,7 +33,7 @@ public record Application(
         @Nullable String version,
         int weight,
 
-        ApplicationOptions options,
+        @JsonUnwrapped ApplicationOptions options,
         @Nullable Branch branch,
         @Nullable NamedEndpoint endpoint) {
     /** The port of an application whose requests the load balancer answers itself, as its settings say. */

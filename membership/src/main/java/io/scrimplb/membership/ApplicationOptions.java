@@ -1,5 +1,6 @@
 package io.scrimplb.membership;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -102,5 +103,5 @@ public record ApplicationOptions(
      * @param maxAgeSeconds how long, 0 to ten years; 0 revokes an earlier header
      * @param includeSubdomains whether it applies to subdomains too
      */
-    public record Hsts(long maxAgeSeconds, boolean includeSubdomains) {}
+    public record Hsts(@JsonProperty("max-age") long maxAgeSeconds, boolean includeSubdomains) {}
 }

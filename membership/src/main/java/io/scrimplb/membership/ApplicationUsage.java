@@ -16,6 +16,7 @@ public record ApplicationUsage(
     public static final int MAX_DEPLOYS = 32;
 
     public ApplicationUsage {
+        waiting = Math.max(0, waiting);
         endpoints = List.copyOf(endpoints);
         versions = Map.copyOf(versions);
     }
@@ -49,5 +50,10 @@ public record ApplicationUsage(
      * @param requests in flight, without the streams
      * @param streams WebSockets and other connections or responses that last
      */
-    public record OfEndpoint(String name, EndpointRole role, boolean works, int requests, int streams) {}
+    public record OfEndpoint(String name, EndpointRole role, boolean works, int requests, int streams) {
+        public OfEndpoint {
+            requests = Math.max(0, requests);
+            streams = Math.max(0, streams);
+        }
+    }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.membership;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -17,7 +18,7 @@ import java.util.Set;
  */
 public record DrainProgress(
         long number,
-        Map<String, Integer> inFlight,
+        @JsonProperty(required = true) Map<String, Integer> inFlight,
         Set<String> needed,
         List<String> unreachable,
         Map<String, ApplicationUsage> usage) {

@@ -1,5 +1,7 @@
 package io.scrimplb.membership.transport;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.membership.Role;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -21,7 +23,10 @@ sealed interface ControlMessage {
      *
      * @param versions what its program supports
      */
-    record Hello(ProtocolVersions versions, String cluster, Self self) implements ControlMessage {}
+    record Hello(
+            @JsonUnwrapped ProtocolVersions versions,
+            String cluster,
+            @JsonProperty("member") Self self) implements ControlMessage {}
 
     /**
      * Answer to a member that is accepted.
@@ -30,7 +35,8 @@ sealed interface ControlMessage {
      * @param certificate DER, for a member that joined with a token: it proves its identity from now on. Null for
      *     others
      */
-    record Welcome(int version, Self self, byte @Nullable [] certificate) implements ControlMessage {}
+    record Welcome(int version, @JsonProperty("member") Self self, byte @Nullable [] certificate)
+            implements ControlMessage {}
 
     /**
      * Answer to a member that is refused.

@@ -1,25 +1,41 @@
 package io.scrimplb.membership.wire;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.ApplicationOptions.BackendTls;
+import io.scrimplb.membership.ApplicationOptions.Content;
+import io.scrimplb.membership.ApplicationOptions.Hsts;
+import io.scrimplb.membership.ApplicationOptions.ProxyProtocol;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
-import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.NamedEndpoint;
-import java.util.ArrayList;
+import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.seed.io.JsonBindingException;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Converts an application to JSON and back, with the keys of the configuration. */
+/**
+ * Converts an application to JSON and back, with the keys of the configuration. Load balancers also save announcements in this form, so a
+ * change must keep their state directories readable.
+ */
 final class ApplicationJson {
+    /** Converts applications and the messages that contain them, but does not apply the {@link ApplicationRules}. */
+    static final JsonBinding BINDING = ClaimsJson.addTo(JsonBinding.STANDARD)
+            .with(ApplicationProtocol.class, String.class, ApplicationProtocol::label, ApplicationJson::protocol)
+            .with(ApplicationOptions.class, Options.class, Options::of, Options::toOptions)
+            .with(Branch.State.class, String.class, Branch.State::label, ApplicationJson::branchState)
+            .with(AddressRange.class, String.class, AddressRange::toString, ClaimsJson::addressRange);
+
     private static final int DEFAULT_WEIGHT = 100;
 
     /** An application is invalid. It is left out, and the others are used. */
-    static final class InvalidApplication extends Exception {
+    static final class InvalidApplication extends RuntimeException {
         private static final long serialVersionUID = 1;
 
         InvalidApplication(String message) {
@@ -30,72 +46,27 @@ final class ApplicationJson {
 
     private ApplicationJson() {}
 
-    static void write(Application application, ObjectNode json) {
-        json.put("name", application.name());
-        ArrayNode domains = json.putArray("domains");
-        application.domains().forEach(domains::add);
-        ArrayNode paths = json.putArray("paths");
-        application.paths().forEach(paths::add);
-        if (application.listenPort() != null) {
-            json.put("listen-port", application.listenPort());
-        }
-        json.put("application-port", application.applicationPort());
-        json.put("protocol", application.protocol().label());
-        if (application.version() != null) {
-            json.put("version", application.version());
-        }
-        json.put("weight", application.weight());
-
-        OptionsJson.write(application.options(), json);
-        NamedEndpoint endpoint = application.endpoint();
-        if (endpoint != null) {
-            ObjectNode place = json.putObject("endpoint").put("name", endpoint.name());
-            if (endpoint.host() != null) {
-                place.put("host", endpoint.host());
-            }
-            if (endpoint.network() != null) {
-                place.put("network", endpoint.network().toString());
-            }
-        }
-        Branch branch = application.branch();
-        if (branch != null) {
-            ObjectNode behind = json.putObject("branch");
-            branch.path().forEach(behind.putArray("path")::add);
-            behind.put("endpoints", branch.endpoints())
-                    .put("weight", branch.weight())
-                    .put("state", branch.state().label());
-            Claims tenant = branch.tenant();
-            if (tenant != null) {
-                ClaimsJson.write(tenant, behind.putObject("tenant"));
-            }
-        }
-    }
-
-    static Application read(JsonNode json) throws InvalidApplication {
-        if (!json.isObject()) {
+    /**
+     * Reads and checks an application. Default values are added to the given tree.
+     *
+     * @throws InvalidApplication with a message for the operator of the member that sent it
+     */
+    static Application read(JsonNode json) {
+        if (!(json instanceof ObjectNode object)) {
             throw new InvalidApplication("it is not an object");
         }
-        String name = string(json, "name");
-        if (name == null || !(ApplicationRules.isName(name) || ApplicationRules.isQualifiedName(name))) {
-            throw new InvalidApplication("its name must be 1 to 64 letters, digits, '.', '_' or '-'");
+        if (!object.hasNonNull("paths")) {
+            object.putArray("paths").add("/");
         }
-        Integer applicationPort = integer(json, "application-port");
-        if (applicationPort == null) {
-            throw new InvalidApplication("it has no application-port");
+        if (!object.hasNonNull("weight")) {
+            object.put("weight", DEFAULT_WEIGHT);
         }
-        Integer weight = integer(json, "weight");
-        Application application = new Application(
-                name,
-                strings(json, "domains", List.of(), WireLimits.DOMAINS),
-                strings(json, "paths", List.of("/"), WireLimits.PATHS),
-                integer(json, "listen-port"),
-                applicationPort,
-                protocol(json),
-                string(json, "version"),
-                weight == null ? DEFAULT_WEIGHT : weight,
-                OptionsJson.read(json),
-                branch(json.get("branch")),
-                endpoint(json.get("endpoint")));
+        Application application;
+        try {
+            application = BINDING.fromTree(object, Application.class);
+        } catch (JsonBindingException e) {
+            throw e.getCause() instanceof InvalidApplication invalid ? invalid : new InvalidApplication(describe(e));
+        }
         Optional<String> broken = ApplicationRules.broken(application);
         if (broken.isPresent()) {
             throw new InvalidApplication(broken.get());
@@ -103,49 +74,11 @@ final class ApplicationJson {
         return application;
     }
 
-    private static @Nullable NamedEndpoint endpoint(@Nullable JsonNode json) throws InvalidApplication {
-        if (json == null || json.isNull()) {
-            return null;
-        }
-        String name = string(json, "name");
-        String network = string(json, "network");
-        AddressRange range =
-                network == null ? null : AddressRange.parse(network).orElse(null);
-        if (name == null || (network != null && range == null)) {
-            throw new InvalidApplication("its endpoint has no name, or a network that cannot be read");
-        }
-        return new NamedEndpoint(name, string(json, "host"), range);
-    }
-
-    private static @Nullable Branch branch(@Nullable JsonNode json) throws InvalidApplication {
-        if (json == null || json.isNull()) {
-            return null;
-        }
-        Integer endpoints = integer(json, "endpoints");
-        Integer weight = integer(json, "weight");
-        if (endpoints == null || weight == null) {
-            throw new InvalidApplication("its branch has no endpoints or no weight");
-        }
-        Claims tenant = json.hasNonNull("tenant")
-                ? ClaimsJson.read(json.get("tenant"))
-                        .orElseThrow(() -> new InvalidApplication("its tenant cannot be read"))
-                : null;
-        return new Branch(
-                strings(json, "path", List.of(), Branch.MAX_LEVELS),
-                endpoints,
-                weight,
-                state(string(json, "state")),
-                tenant);
-    }
-
-    /** A state of a later version is a doubt. */
-    private static Branch.State state(@Nullable String label) {
-        for (Branch.State state : Branch.State.values()) {
-            if (state.label().equals(label)) {
-                return state;
-            }
-        }
-        return Branch.State.DOUBTED;
+    /** Words an error of the binding like those of the {@link ApplicationRules}. */
+    private static String describe(JsonBindingException error) {
+        return error.reason().equals("is missing")
+                ? "it has no " + error.field()
+                : error.field() + " " + error.reason().replace("must be", "is not");
     }
 
     /** Identifies an invalid application in a message. */
@@ -156,59 +89,87 @@ final class ApplicationJson {
                 : "application number " + (index + 1);
     }
 
-    private static ApplicationProtocol protocol(JsonNode json) throws InvalidApplication {
-        String label = string(json, "protocol");
+    private static ApplicationProtocol protocol(String label) {
         for (ApplicationProtocol protocol : ApplicationProtocol.values()) {
             if (protocol.label().equals(label)) {
                 return protocol;
             }
         }
-        throw new InvalidApplication(
-                label == null
-                        ? "it has no protocol"
-                        : "protocol '" + ApplicationRules.printable(label) + "' is not known");
+        throw new InvalidApplication("protocol '" + ApplicationRules.printable(label) + "' is not known");
     }
 
-    static @Nullable String string(JsonNode json, String field) throws InvalidApplication {
-        JsonNode value = json.get(field);
-        if (value == null || value.isNull()) {
-            return null;
-        }
-        if (!value.isTextual()) {
-            throw new InvalidApplication(field + " is not a string");
-        }
-        return value.textValue();
-    }
-
-    private static @Nullable Integer integer(JsonNode json, String field) throws InvalidApplication {
-        JsonNode value = json.get(field);
-        if (value == null || value.isNull()) {
-            return null;
-        }
-        if (!value.isIntegralNumber() || !value.canConvertToInt()) {
-            throw new InvalidApplication(field + " is not a whole number in range");
-        }
-        return value.intValue();
-    }
-
-    static List<String> strings(JsonNode json, String field, List<String> absent, int limit) throws InvalidApplication {
-        JsonNode value = json.get(field);
-        if (value == null || value.isNull()) {
-            return absent;
-        }
-        if (!value.isArray()) {
-            throw new InvalidApplication(field + " is not a list");
-        }
-        if (value.size() > limit) {
-            throw new InvalidApplication("it has " + value.size() + " " + field + ", more than " + limit);
-        }
-        List<String> strings = new ArrayList<>(value.size());
-        for (JsonNode element : value) {
-            if (!element.isTextual()) {
-                throw new InvalidApplication(field + " holds something that is not a string");
+    private static ProxyProtocol proxyProtocolOf(String label) {
+        for (ProxyProtocol version : ProxyProtocol.values()) {
+            if (version.label().equals(label)) {
+                return version;
             }
-            strings.add(element.textValue());
         }
-        return strings;
+        throw new InvalidApplication("proxy-protocol '" + ApplicationRules.printable(label) + "' is not known");
+    }
+
+    /** A state that only a later version knows is treated as doubted. */
+    private static Branch.State branchState(String label) {
+        for (Branch.State state : Branch.State.values()) {
+            if (state.label().equals(label)) {
+                return state;
+            }
+        }
+        return Branch.State.DOUBTED;
+    }
+
+    private static @Nullable List<String> split(@Nullable String text) {
+        return text == null ? null : WireLimits.split(text);
+    }
+
+    private static @Nullable String join(String field, @Nullable List<String> pieces, int limit) {
+        if (pieces == null) {
+            return null;
+        }
+        if (pieces.isEmpty() || pieces.size() > limit) {
+            throw new InvalidApplication(field + " is not a list of 1 to " + limit + " pieces of text");
+        }
+        return String.join("", pieces);
+    }
+
+    /** The {@link ApplicationOptions}, with their long texts {@linkplain WireLimits#split split}. */
+    private record Options(
+            @Nullable Tls backendTls,
+            @Nullable String proxyProtocol,
+            @Nullable Hsts hsts,
+            @Nullable List<String> settings,
+            @JsonInclude(NON_DEFAULT) List<String> compatibleWith,
+            @Nullable String content,
+            @JsonInclude(NON_DEFAULT) List<String> substitutes) {
+
+        static Options of(ApplicationOptions options) {
+            BackendTls tls = options.backendTls();
+            Content content = options.content();
+            return new Options(
+                    tls == null ? null : new Tls(split(tls.ca()), tls.serverName(), tls.insecure()),
+                    options.proxyProtocol() == null
+                            ? null
+                            : options.proxyProtocol().label(),
+                    options.hsts(),
+                    split(options.settings()),
+                    options.compatibleWith(),
+                    content == null ? null : content.id(),
+                    content == null ? List.of() : content.substitutes());
+        }
+
+        ApplicationOptions toOptions() {
+            return new ApplicationOptions(
+                    backendTls == null ? null : backendTls.toBackendTls(),
+                    proxyProtocol == null ? null : proxyProtocolOf(proxyProtocol),
+                    hsts,
+                    join("settings", settings, WireLimits.SETTINGS_PIECES),
+                    compatibleWith,
+                    content == null ? null : new Content(content, substitutes));
+        }
+    }
+
+    private record Tls(@Nullable List<String> ca, @Nullable String serverName, boolean insecure) {
+        BackendTls toBackendTls() {
+            return new BackendTls(join("ca", ca, WireLimits.CA_PIECES), serverName, insecure);
+        }
     }
 }

@@ -1,12 +1,15 @@
 package io.scrimplb.membership.wire;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
-import java.util.ArrayList;
+import io.scrimplb.seed.io.JsonBinding;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -23,78 +26,65 @@ public final class ClaimsJson {
 
     private ClaimsJson() {}
 
+    /** Returns a binding that also converts {@link Claims}, and refuses those that {@link #read} refuses. */
+    public static JsonBinding addTo(JsonBinding binding) {
+        return binding.with(Claims.class, JsonNode.class, ClaimsJson::toTree, ClaimsJson::fromTree);
+    }
+
+    /** Adds the fields of the claims to an object. */
     public static void write(Claims claims, ObjectNode json) {
-        ArrayNode domains = json.putArray("domains");
-        claims.domains().forEach(domains::add);
-        ArrayNode ports = json.putArray("ports");
-        claims.ports().forEach(range -> ports.add(range.toString()));
-        if (!claims.addresses().isEmpty()) {
-            ArrayNode addresses = json.putArray("addresses");
-            claims.addresses().forEach(range -> addresses.add(range.toString()));
-        }
+        json.setAll(toTree(claims));
     }
 
-    /** Reads claims. {@link Claims#UNLIMITED} if the field is missing; empty if it is malformed. */
+    /** Reads claims. Returns {@link Claims#UNLIMITED} if the field is missing, and nothing if it is malformed. */
     public static Optional<Claims> read(@Nullable JsonNode json) {
-        if (json == null || json.isNull()) {
-            return Optional.of(Claims.UNLIMITED);
-        }
-        Optional<List<String>> domains = strings(json.get("domains"), WireLimits.CLAIMS);
-        Optional<List<String>> ports = strings(json.get("ports"), WireLimits.CLAIMS);
-        Optional<List<String>> addresses =
-                json.has("addresses") ? strings(json.get("addresses"), WireLimits.CLAIMS) : Optional.of(List.of());
-        if (!json.isObject() || domains.isEmpty() || ports.isEmpty() || addresses.isEmpty()) {
-            return Optional.empty();
-        }
-        for (String domain : domains.get()) {
-            if (!domain.equals(Claims.ANY_DOMAIN) && !ApplicationRules.isDomain(domain)) {
-                return Optional.empty();
-            }
-        }
-        List<PortRange> ranges = new ArrayList<>();
-        for (String port : ports.get()) {
-            Optional<PortRange> range = range(port);
-            if (range.isEmpty()) {
-                return Optional.empty();
-            }
-            ranges.add(range.get());
-        }
-        List<AddressRange> addressRanges = new ArrayList<>();
-        for (String address : addresses.get()) {
-            Optional<AddressRange> addressRange = AddressRange.parse(address);
-            if (addressRange.isEmpty()) {
-                return Optional.empty();
-            }
-            addressRanges.add(addressRange.get());
-        }
-        return Optional.of(new Claims(domains.get(), ranges, addressRanges));
-    }
-
-    private static Optional<PortRange> range(String text) {
-        Matcher matcher = RANGE.matcher(text);
-        if (!matcher.matches()) {
-            return Optional.empty();
-        }
-        int first = Integer.parseInt(matcher.group(1));
-        int last = matcher.group(2) == null ? first : Integer.parseInt(matcher.group(2));
         try {
-            return Optional.of(new PortRange(first, last));
-        } catch (IllegalArgumentException noRange) {
+            return Optional.of(json == null || json.isNull() ? Claims.UNLIMITED : fromTree(json));
+        } catch (IllegalArgumentException malformed) {
             return Optional.empty();
         }
     }
 
-    private static Optional<List<String>> strings(@Nullable JsonNode json, int limit) {
-        if (json == null || !json.isArray() || json.size() > limit) {
-            return Optional.empty();
-        }
-        List<String> strings = new ArrayList<>(json.size());
-        for (JsonNode element : json) {
-            if (!element.isTextual()) {
-                return Optional.empty();
-            }
-            strings.add(element.textValue());
-        }
-        return Optional.of(strings);
+    private static ObjectNode toTree(Claims claims) {
+        return JsonBinding.STANDARD.toTree(
+                new Texts(claims.domains(), texts(claims.ports()), texts(claims.addresses())));
     }
+
+    private static List<String> texts(List<?> ranges) {
+        return ranges.stream().map(Object::toString).toList();
+    }
+
+    private static Claims fromTree(JsonNode json) {
+        WireLimits.require(!json.path("addresses").isNull(), "the addresses are not a list");
+        Texts texts = JsonBinding.STANDARD.fromTree(json, Texts.class);
+        WireLimits.require(
+                texts.domains().size() <= WireLimits.CLAIMS
+                        && texts.ports().size() <= WireLimits.CLAIMS
+                        && texts.addresses().size() <= WireLimits.CLAIMS,
+                "too many claims");
+        for (String domain : texts.domains()) {
+            WireLimits.require(domain.equals(Claims.ANY_DOMAIN) || ApplicationRules.isDomain(domain), "not a domain");
+        }
+        return new Claims(
+                texts.domains(),
+                texts.ports().stream().map(ClaimsJson::portRange).toList(),
+                texts.addresses().stream().map(ClaimsJson::addressRange).toList());
+    }
+
+    private static PortRange portRange(String text) {
+        Matcher matcher = RANGE.matcher(text);
+        WireLimits.require(matcher.matches(), "not a range of ports");
+        int first = Integer.parseInt(matcher.group(1));
+        return new PortRange(first, matcher.group(2) == null ? first : Integer.parseInt(matcher.group(2)));
+    }
+
+    static AddressRange addressRange(String text) {
+        return AddressRange.parse(text).orElseThrow(() -> new IllegalArgumentException("not a range of addresses"));
+    }
+
+    /** An empty list means that there is no limit, so a missing list must not be read as an empty one. */
+    private record Texts(
+            @JsonProperty(required = true) List<String> domains,
+            @JsonProperty(required = true) List<String> ports,
+            @JsonInclude(NON_DEFAULT) List<String> addresses) {}
 }

@@ -1,45 +1,32 @@
 package io.scrimplb.membership.wire;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.CredentialRef;
-import io.scrimplb.membership.MemberFacts;
-import io.scrimplb.membership.TunnelMode;
-import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.membership.DrainProgress;
+import io.scrimplb.membership.DrainRequest;
+import io.scrimplb.membership.MemberProblems;
+import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonErrorText;
 import io.scrimplb.seed.io.JsonLimits;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /** Encodes and decodes messages. Decoding never throws. Stateless and thread-safe. */
 public final class WireCodec {
     /** The supported version. */
     public static final int VERSION = 1;
 
-    private static final String CLAIMS = "claims";
-    private static final String ADDRESS = "address";
-    private static final String CREDENTIAL = "credential";
-    private static final String LEAVING = "leaving";
-    private static final String TUNNEL = "tunnel";
-    private static final String COMPLETE = "complete";
-    private static final String PROGRAM = "program";
-    private static final Pattern PROGRAM_VERSION =
-            Pattern.compile("[\\w.+-]{1," + WireLimits.PROGRAM_VERSION_CHARS + "}");
-    private static final MemberFacts UNKNOWN = new MemberFacts(Claims.UNLIMITED, Optional.empty());
-    private static final Pattern MEMBER_ID = Pattern.compile("[0-9a-f-]{36}");
+    private static final JsonBinding BINDING = ApplicationJson.BINDING;
 
     private final JsonTrees mapper = new JsonTrees(JsonLimits.tokens(JsonLimits.MESSAGE_TOKENS)
             .maxDocumentLength(WireLimits.MESSAGE_BYTES)
@@ -53,47 +40,22 @@ public final class WireCodec {
     public byte[] encode(WireMessage message) {
         ObjectNode json = mapper.createObjectNode();
         json.put("v", VERSION);
-        if (message instanceof WireMessage.Query query) {
-            json.put("type", "query");
-            json.put("known", query.known());
-        } else if (message instanceof WireMessage.Unchanged unchanged) {
-            json.put("type", "unchanged");
-            json.put("revision", unchanged.revision());
-        } else if (message instanceof WireMessage.Announce announce) {
-            json.put("type", "announcement");
-            write(announce.announcement(), json);
-        } else if (message instanceof WireMessage.RelayedAnnouncement knowledge) {
-            json.put("type", "knowledge");
-            json.put("member", knowledge.memberId());
-            write(knowledge.announcement(), json);
-            if (!knowledge.facts().claims().unlimited()) {
-                ClaimsJson.write(knowledge.facts().claims(), json.putObject(CLAIMS));
-            }
-            knowledge.facts().address().ifPresent(address -> json.put(ADDRESS, address.getHostAddress()));
-            if (!knowledge.facts().credential().equals(CredentialRef.NONE)) {
-                json.put(CREDENTIAL, knowledge.facts().credential().text());
-            }
+        if (message instanceof WireMessage.Announce announce) {
+            json.put("type", "announcement").setAll(BINDING.toTree(AnnouncementJson.of(announce.announcement())));
+        } else if (message instanceof WireMessage.RelayedAnnouncement relayed) {
+            json.put("type", "knowledge").setAll(BINDING.toTree(AnnouncementJson.of(relayed.announcement())));
+            json.setAll(BINDING.toTree(AnnouncementJson.Relay.of(relayed)));
         } else if (message instanceof WireMessage.PeerMessage note) {
-            json.put("type", "note");
-            json.put("topic", note.topic());
-            split(note.content(), json.putArray("content"));
-        } else if (message instanceof WireMessage.Report report) {
-            json.put("type", "report");
-            ArrayNode problems = json.putArray("problems");
-            report.problems().forEach(problems::add);
-        } else if (message instanceof WireMessage.Condition condition) {
-            json.put("type", "condition");
-            ConditionJson.write(condition, json);
+            json.put("type", "note").setAll(BINDING.toTree(new Note(note.topic(), WireLimits.split(note.content()))));
         } else if (message instanceof WireMessage.OwnProblems own) {
-            ProblemsJson.write(own.problems(), json.put("type", "problems"));
-        } else if (message instanceof WireMessage.Progress progress) {
-            json.put("type", "progress");
-            ConditionJson.write(progress.progress(), json);
-        } else if (message instanceof WireMessage.Ask ask) {
-            InquiryJson.write(ask.inquiry(), json.put("type", "inquiry"));
-        } else if (message instanceof WireMessage.Answer answer) {
-            InquiryJson.write(answer.placement(), json.put("type", "answer"));
+            json.put("type", "problems").setAll(BINDING.toTree(Problems.of(own.problems())));
+        } else {
+            json.setAll((ObjectNode) BINDING.toTree(message, WireMessage.class));
         }
+        return bytes(json);
+    }
+
+    private byte[] bytes(JsonNode json) {
         try {
             return mapper.writeValueAsBytes(json);
         } catch (JsonProcessingException e) {
@@ -113,13 +75,8 @@ public final class WireCodec {
         int tokens = JsonLimits.MESSAGE_TOKENS - WireLimits.ENVELOPE_TOKENS;
         int count = 0;
         for (Application application : announcement.applications()) {
-            ObjectNode json = mapper.createObjectNode();
-            ApplicationJson.write(application, json);
-            try {
-                room -= mapper.writeValueAsBytes(json).length + 1;
-            } catch (JsonProcessingException e) {
-                throw new IllegalStateException("cannot write an application: " + e.getOriginalMessage(), e);
-            }
+            ObjectNode json = BINDING.toTree(application);
+            room -= bytes(json).length + 1;
             tokens -= tokens(json);
             if (room < 0 || tokens < 0 || count == WireLimits.APPLICATIONS) {
                 return count;
@@ -161,212 +118,116 @@ public final class WireCodec {
         if (!version.canConvertToInt() || version.intValue() != VERSION) {
             return new DecodedMessage.Unknown("version " + ApplicationRules.printable(version.asText()));
         }
-        return switch (type.textValue()) {
-            case "query" -> number(json, "known", WireMessage.NOTHING_KNOWN, Kind.QUERY);
-            case "unchanged" -> number(json, "revision", 0, Kind.UNCHANGED);
-            case "announcement" -> announcement(json, Kind.ANNOUNCE);
-            case "knowledge" -> announcement(json, Kind.KNOWLEDGE);
-            case "note" -> peerMessage(json);
-            case "report" -> report(json);
-            case "condition" -> ConditionJson.readCondition(json);
-            case "problems" -> ProblemsJson.read(json);
-            case "progress" -> ConditionJson.readProgress(json);
-            case "inquiry" -> InquiryJson.readInquiry(json);
-            case "answer" -> InquiryJson.readAnswer(json);
-            default -> new DecodedMessage.Unknown("type " + ApplicationRules.printable(type.textValue()));
+        try {
+            return decode(type.textValue(), json);
+        } catch (IllegalArgumentException e) {
+            return new DecodedMessage.Malformed(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Each type is named here together with its checks, so that a sender cannot choose a record that has none. */
+    private static DecodedMessage decode(String type, JsonNode json) {
+        return switch (type) {
+            case "announcement" ->
+                BINDING.fromTree(json, AnnouncementJson.class).decode(null);
+            case "knowledge" ->
+                BINDING.fromTree(json, AnnouncementJson.class).decode(AnnouncementJson.Relay.read(json));
+            case "query" -> DecodedMessage.of(BINDING.fromTree(json, WireMessage.Query.class));
+            case "unchanged" -> DecodedMessage.of(BINDING.fromTree(json, WireMessage.Unchanged.class));
+            case "note" -> DecodedMessage.of(BINDING.fromTree(json, Note.class).toMessage());
+            case "report" ->
+                DecodedMessage.of(WireMessage.Report.of(
+                        BINDING.fromTree(json, WireMessage.Report.class).problems()));
+            case "problems" ->
+                DecodedMessage.of(BINDING.fromTree(json, Problems.class).toMessage());
+            case "condition" -> checkCondition(BINDING.fromTree(json, WireMessage.Condition.class));
+            case "progress" -> checkProgress(BINDING.fromTree(json, WireMessage.Progress.class));
+            case "ask" -> checkAsk(BINDING.fromTree(json, WireMessage.Ask.class));
+            case "answer" -> DecodedMessage.of(BINDING.fromTree(json, WireMessage.Answer.class));
+            default -> new DecodedMessage.Unknown("type " + ApplicationRules.printable(type));
         };
     }
 
-    private enum Kind {
-        QUERY,
-        UNCHANGED,
-        ANNOUNCE,
-        KNOWLEDGE
+    private static DecodedMessage checkCondition(WireMessage.Condition message) {
+        WireLimits.require(message.sequence() > 0, "sequence is not positive");
+        checkIdentities("not-ready", message.condition().notReady());
+        DrainRequest drain = message.condition().drain().orElse(null);
+        if (drain != null) {
+            WireLimits.require(drain.number() > 0, "drain.number is not positive");
+            checkIdentities("drain.applications", drain.applications());
+            checkNames("drain.holds", drain.holds().keySet());
+        }
+        return DecodedMessage.of(message);
     }
 
-    private static DecodedMessage number(JsonNode json, String field, long least, Kind kind) {
-        JsonNode value = json.get(field);
-        if (value == null || !value.isIntegralNumber() || !value.canConvertToLong() || value.longValue() < least) {
-            return new DecodedMessage.Malformed(field + " is not a valid revision");
+    private static DecodedMessage checkProgress(WireMessage.Progress message) {
+        DrainProgress progress = message.progress();
+        WireLimits.require(progress.number() > 0, "number is not positive");
+        checkIdentities("needed", progress.needed());
+        checkIdentities("in-flight", progress.inFlight().keySet());
+        for (int count : progress.inFlight().values()) {
+            WireLimits.require(count > 0, "in-flight has a count that is not positive");
         }
-        long number = value.longValue();
-        return DecodedMessage.of(
-                kind == Kind.QUERY ? new WireMessage.Query(number) : new WireMessage.Unchanged(number));
+        checkNames("usage", progress.usage().keySet());
+        return DecodedMessage.of(message);
     }
 
-    private static DecodedMessage peerMessage(JsonNode json) {
-        JsonNode topic = json.get("topic");
-        JsonNode content = json.get("content");
-        if (topic == null
-                || !topic.isTextual()
-                || !WireLimits.TOPIC.matcher(topic.textValue()).matches()) {
-            return new DecodedMessage.Malformed("topic is malformed");
-        }
-        if (content == null || !content.isArray()) {
-            return new DecodedMessage.Malformed("content is not a list of strings");
-        }
-        StringBuilder whole = new StringBuilder();
-        for (JsonNode piece : content) {
-            if (!piece.isTextual() || whole.length() + piece.textValue().length() > WireLimits.MESSAGE_CHARS) {
-                return new DecodedMessage.Malformed(
-                        "content is not text of at most " + WireLimits.MESSAGE_CHARS + " characters");
-            }
-            whole.append(piece.textValue());
-        }
-        return DecodedMessage.of(new WireMessage.PeerMessage(topic.textValue(), whole.toString()));
+    private static DecodedMessage checkAsk(WireMessage.Ask message) {
+        Optional<String> broken = ApplicationRules.broken(message.inquiry().application());
+        return broken.isPresent()
+                ? new DecodedMessage.Malformed("its application is not valid: " + broken.get())
+                : DecodedMessage.of(message);
     }
 
-    private static DecodedMessage report(JsonNode json) {
-        JsonNode problems = json.get("problems");
-        if (problems == null || !problems.isArray()) {
-            return new DecodedMessage.Malformed("problems is not a list");
-        }
-        List<String> lines = new ArrayList<>();
-        for (JsonNode line : problems) {
-            if (!line.isTextual()) {
-                return new DecodedMessage.Malformed("problems holds something that is not a string");
-            }
-            lines.add(line.textValue());
-        }
-        return DecodedMessage.of(WireMessage.Report.of(lines));
+    private static void checkNames(String field, Set<String> names) {
+        WireLimits.require(
+                names.size() <= WireLimits.APPLICATIONS && names.stream().allMatch(ApplicationRules::isName),
+                field + " is not a list of applications, or too long");
     }
 
-    /** Splits text into strings that are within {@link WireLimits#STRING_CHARS}, which the parser applies to every string. */
-    private static void split(String content, ArrayNode to) {
-        for (int from = 0; from < content.length(); ) {
-            int end = Math.min(content.length(), from + WireLimits.STRING_CHARS);
-            if (end < content.length() && Character.isHighSurrogate(content.charAt(end - 1))) {
-                end--;
-            }
-            to.add(content.substring(from, end));
-            from = end;
+    private static void checkIdentities(String field, Set<String> names) {
+        WireLimits.require(
+                names.size() <= WireLimits.APPLICATIONS && names.stream().allMatch(ApplicationRules::isNameOrIdentity),
+                field + " is not a list of applications and endpoints, or too long");
+    }
+
+    /** A {@link WireMessage.PeerMessage} whose content is {@linkplain WireLimits#split split}. */
+    private record Note(
+            String topic, @JsonProperty(required = true) List<String> content) {
+        WireMessage toMessage() {
+            String whole = String.join("", content);
+            WireLimits.require(WireLimits.TOPIC.matcher(topic).matches(), "topic is malformed");
+            WireLimits.require(
+                    whole.length() <= WireLimits.MESSAGE_CHARS,
+                    "content is not text of at most " + WireLimits.MESSAGE_CHARS + " characters");
+            return new WireMessage.PeerMessage(topic, whole);
         }
     }
 
-    private static DecodedMessage announcement(JsonNode json, Kind kind) {
-        JsonNode revision = json.get("revision");
-        if (revision == null
-                || !revision.isIntegralNumber()
-                || !revision.canConvertToLong()
-                || revision.longValue() < 0) {
-            return new DecodedMessage.Malformed("revision is not a valid revision");
-        }
-        JsonNode address = json.get("advertise-address");
-        if (address != null
-                && !address.isNull()
-                && !(address.isTextual() && ApplicationRules.isAddress(address.textValue()))) {
-            return new DecodedMessage.Malformed("advertise-address is not an address");
-        }
-        JsonNode member = json.get("member");
-        if (kind == Kind.KNOWLEDGE
-                && (member == null
-                        || !member.isTextual()
-                        || !MEMBER_ID.matcher(member.textValue()).matches())) {
-            return new DecodedMessage.Malformed("member is not the id of a member");
-        }
-        MemberFacts facts = UNKNOWN;
-        if (kind == Kind.KNOWLEDGE) {
-            // Ignoring malformed limits would mean no limits, so the whole message is refused.
-            Optional<Claims> claims = ClaimsJson.read(json.get(CLAIMS));
-            if (claims.isEmpty()) {
-                return new DecodedMessage.Malformed("claims are not lists of domains, ports and addresses");
-            }
+    /** The {@link MemberProblems}. Lists that are too long are refused here, whereas that record would cut them. */
+    private record Problems(List<MemberProblems.Entry> problems, List<Target> targets) {
+        record Target(int port, String target) {}
 
-            JsonNode seen = json.get(ADDRESS);
-            Optional<InetAddress> at =
-                    seen != null && seen.isTextual() ? IpLiteral.parse(seen.textValue()) : Optional.empty();
-            if (seen != null && at.isEmpty()) {
-                return new DecodedMessage.Malformed("address is not an IP address");
-            }
-            Optional<CredentialRef> credential = json.has(CREDENTIAL)
-                    ? CredentialRef.parse(json.path(CREDENTIAL).asText())
-                    : Optional.of(CredentialRef.NONE);
-            if (credential.isEmpty()) {
-                return new DecodedMessage.Malformed("credential is malformed");
-            }
-            facts = new MemberFacts(claims.get(), at, credential.get());
+        Problems {
+            WireLimits.require(
+                    problems.size() <= MemberProblems.MAX_PROBLEMS && targets.size() <= MemberProblems.MAX_TARGETS,
+                    "problems or targets is too long");
         }
-        JsonNode list = json.get("applications");
-        if (list == null || !list.isArray()) {
-            return new DecodedMessage.Malformed("applications is not a list");
-        }
-        if (list.size() > WireLimits.APPLICATIONS) {
-            return new DecodedMessage.Malformed(
-                    "it has " + list.size() + " applications, more than " + WireLimits.APPLICATIONS);
-        }
-        List<Application> good = new ArrayList<>(list.size());
-        List<String> problems = new ArrayList<>();
-        int refused = read(list, good, problems);
 
-        JsonNode leaving = json.get(LEAVING);
-        String program = json.path(PROGRAM).asText();
-        Announcement announcement = new Announcement(
-                revision.longValue(),
-                address == null || address.isNull() ? null : address.textValue(),
-                good,
-                leaving != null && leaving.booleanValue(),
-                tunnel(json.path(TUNNEL).asText()),
-                refused == 0 && json.path(COMPLETE).booleanValue(),
-                PROGRAM_VERSION.matcher(program).matches() ? program : "");
-        WireMessage message = kind == Kind.KNOWLEDGE && member != null
-                ? new WireMessage.RelayedAnnouncement(member.textValue(), announcement, facts)
-                : new WireMessage.Announce(announcement);
-        return new DecodedMessage.Understood(message, refused, problems);
-    }
-
-    /** A mode of a later version needs the tunnel too, at least at times. */
-    private static TunnelMode tunnel(String mode) {
-        return switch (mode) {
-            case "", "off" -> TunnelMode.OFF;
-            case "auto" -> TunnelMode.AUTO;
-            default -> TunnelMode.ON;
-        };
-    }
-
-    private static int read(JsonNode list, List<Application> good, List<String> problems) {
-        Set<String> names = new HashSet<>();
-        int refused = 0;
-        for (int i = 0; i < list.size(); i++) {
-            JsonNode json = list.get(i);
-            String problem;
-            try {
-                Application application = ApplicationJson.read(json);
-                if (names.add(application.identity())) {
-                    good.add(application);
-                    continue;
-                }
-                problem = "there is another application with this name and address";
-            } catch (ApplicationJson.InvalidApplication e) {
-                problem = String.valueOf(e.getMessage());
+        static Problems of(MemberProblems report) {
+            List<Target> targets = new ArrayList<>();
+            for (Map.Entry<Integer, String> target : report.targets().entrySet()) {
+                targets.add(new Target(target.getKey(), target.getValue()));
             }
-            refused++;
-            if (problems.size() < WireLimits.PROBLEMS) {
-                problems.add(ApplicationJson.label(json, i) + ": " + problem);
-            }
+            return new Problems(report.problems(), targets);
         }
-        return refused;
-    }
 
-    private static void write(Announcement announcement, ObjectNode json) {
-        json.put("revision", announcement.revision());
-        if (announcement.advertiseAddress() != null) {
-            json.put("advertise-address", announcement.advertiseAddress());
-        }
-        if (announcement.leaving()) {
-            json.put(LEAVING, true);
-        }
-        if (PROGRAM_VERSION.matcher(announcement.programVersion()).matches()) {
-            json.put(PROGRAM, announcement.programVersion());
-        }
-        if (announcement.complete()) {
-            json.put(COMPLETE, true);
-        }
-        if (announcement.tunnel() != TunnelMode.OFF) {
-            json.put(TUNNEL, announcement.tunnel().name().toLowerCase(Locale.ROOT));
-        }
-        ArrayNode applications = json.putArray("applications");
-        for (Application application : announcement.applications()) {
-            ApplicationJson.write(application, applications.addObject());
+        WireMessage toMessage() {
+            Map<Integer, String> byPort = new HashMap<>();
+            for (Target target : targets) {
+                byPort.put(target.port(), target.target());
+            }
+            return new WireMessage.OwnProblems(new MemberProblems(problems, byPort));
         }
     }
 }

@@ -1,6 +1,8 @@
 package io.scrimplb.membership.wire;
 
 import io.scrimplb.membership.NamedEndpoint;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.regex.Pattern;
 
 /** Limits for messages. A hundred applications with ten domains each take about 35 kB. */
@@ -66,4 +68,25 @@ public final class WireLimits {
     public static final int PROGRAM_VERSION_CHARS = 32;
 
     private WireLimits() {}
+
+    /** Splits a long text into strings of at most {@link #STRING_CHARS}, so that the parser can apply that small limit to every string. */
+    static List<String> split(String text) {
+        List<String> pieces = new ArrayList<>();
+        for (int from = 0; from < text.length(); ) {
+            int end = Math.min(text.length(), from + STRING_CHARS);
+            if (end < text.length() && Character.isHighSurrogate(text.charAt(end - 1))) {
+                end--;
+            }
+            pieces.add(text.substring(from, end));
+            from = end;
+        }
+        return pieces;
+    }
+
+    /** Refuses a message by throwing {@link IllegalArgumentException}, unless the condition holds. */
+    static void require(boolean condition, String reason) {
+        if (!condition) {
+            throw new IllegalArgumentException(reason);
+        }
+    }
 }

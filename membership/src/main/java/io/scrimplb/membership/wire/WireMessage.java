@@ -1,5 +1,7 @@
 package io.scrimplb.membership.wire;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.DrainProgress;
@@ -18,13 +20,21 @@ public sealed interface WireMessage {
      *
      * @param known revision that the load balancer has; {@link #NOTHING_KNOWN} for none
      */
-    record Query(long known) implements WireMessage {}
+    record Query(long known) implements WireMessage {
+        public Query {
+            WireLimits.require(known >= NOTHING_KNOWN, "known is not a valid revision");
+        }
+    }
 
     /** A backend announces its applications, in answer to a query or by itself. */
     record Announce(Announcement announcement) implements WireMessage {}
 
     /** A backend answers that the load balancer has the current revision. */
-    record Unchanged(long revision) implements WireMessage {}
+    record Unchanged(long revision) implements WireMessage {
+        public Unchanged {
+            WireLimits.require(revision >= 0, "revision is not a valid revision");
+        }
+    }
 
     /**
      * A load balancer tells another one what it knows about a backend.
@@ -54,7 +64,7 @@ public sealed interface WireMessage {
      * @param problems the complete list, one line each; empty if there are none. At most {@link
      *     WireLimits#REPORT_LINES} lines of {@link WireLimits#REPORT_CHARS} printable characters
      */
-    record Report(List<String> problems) implements WireMessage {
+    record Report(@JsonProperty(required = true) List<String> problems) implements WireMessage {
         public Report {
             problems = List.copyOf(problems);
         }
@@ -81,13 +91,20 @@ public sealed interface WireMessage {
      *
      * @param sequence grows with every message; an older condition never replaces a newer one. At least 1
      */
-    record Condition(long sequence, BackendCondition condition) implements WireMessage {}
+    record Condition(long sequence, @JsonUnwrapped BackendCondition condition) implements WireMessage {}
 
     /** A member tells a load balancer what is wrong on its machine. */
     record OwnProblems(MemberProblems problems) implements WireMessage {}
 
     /** A load balancer answers the {@link DrainRequest} of a backend. */
-    record Progress(DrainProgress progress) implements WireMessage {}
+    record Progress(@JsonUnwrapped DrainProgress progress) implements WireMessage {
+        public Progress {
+            // The names are shown in a terminal.
+            progress = progress.with(progress.unreachable().stream()
+                    .map(name -> name.replaceAll("[^ -~]", "?"))
+                    .toList());
+        }
+    }
 
     /** A member asks a load balancer what it does with an application. */
     record Ask(Inquiry inquiry) implements WireMessage {}

@@ -48,8 +48,9 @@ final class ProblemScheduleTest {
                         100, new MemberProblems.Entry("application", "a".repeat(64), "b".repeat(64), true, text)),
                 IntStream.range(0, 100).boxed().collect(Collectors.toMap(port -> port, port -> "c".repeat(5_000)))));
         byte[] bytes = codec.encode(message);
-        byte[] tooMany = ("{\"v\":1,\"type\":\"problems\",\"targets\":[],\"problems\":[{}"
-                        + ",{}".repeat(MemberProblems.MAX_PROBLEMS) + "]}")
+        String entry = "{\"kind\":\"\",\"name\":\"\",\"endpoint\":\"\",\"message\":\"\"}";
+        byte[] tooMany = ("{\"v\":1,\"type\":\"problems\",\"targets\":[],\"problems\":[" + entry
+                        + ("," + entry).repeat(MemberProblems.MAX_PROBLEMS) + "]}")
                 .getBytes(StandardCharsets.UTF_8);
 
         assertThat(bytes).hasSizeLessThan(WireLimits.TOKEN_MESSAGE_BYTES);

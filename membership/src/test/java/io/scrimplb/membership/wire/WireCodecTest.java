@@ -2,6 +2,8 @@ package io.scrimplb.membership.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
@@ -11,12 +13,18 @@ import io.scrimplb.membership.ApplicationOptions.Hsts;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.DrainProgress;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.NamedEndpoint;
+import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,6 +33,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -179,6 +188,81 @@ class WireCodecTest {
                 .isInstanceOf(DecodedMessage.Malformed.class);
         assertThat(new WireMessage.PeerMessage("acme", "a private key").toString())
                 .doesNotContain("private");
+    }
+
+    static List<WireMessage> messagesOfAllTypes() {
+        List<WireMessage> all = new ArrayList<>(messages());
+        all.addAll(ConditionJsonTest.messages());
+        all.add(new WireMessage.Ask(new Inquiry(1, Inquiry.Question.ADDING, withOptions(ApplicationOptions.NONE))));
+        all.add(new WireMessage.Answer(new Placement(1, Placement.State.TO_CONFIRM, List.of("u"), List.of("n"))));
+        all.add(new WireMessage.OwnProblems(new MemberProblems(
+                List.of(new MemberProblems.Entry("application", "a", "", true, "m")), Map.of(80, "/srv"))));
+        return all;
+    }
+
+    @ParameterizedTest
+    @MethodSource("messagesOfAllTypes")
+    void fieldsOfALaterVersionAreIgnoredInEveryObject(WireMessage message) throws IOException {
+        JsonNode json = new JsonTrees().readTree(codec.encode(message));
+        addUnknownField(json, "");
+
+        assertThat(decode(new JsonTrees().text(json))).isEqualTo(DecodedMessage.of(message));
+    }
+
+    private static void addUnknownField(JsonNode json, String name) {
+        if (json instanceof ObjectNode object) {
+            object.properties().forEach(field -> addUnknownField(field.getValue(), field.getKey()));
+            boolean isMap = Set.of("in-flight", "holds", "usage", "versions").contains(name);
+            if (!isMap) {
+                object.putArray("later").add(1);
+            }
+        } else {
+            json.forEach(element -> addUnknownField(element, ""));
+        }
+    }
+
+    @Test
+    void anInquiryAboutAnInvalidApplicationIsRefused() {
+        Application invalid = withOptions(ApplicationOptions.NONE).at(70_000, null);
+        byte[] bytes = codec.encode(new WireMessage.Ask(new Inquiry(1, Inquiry.Question.ADDING, invalid)));
+
+        assertThat(codec.decode(bytes, 0, bytes.length))
+                .isEqualTo(new DecodedMessage.Malformed(
+                        "its application is not valid: application-port 70000 is not between 1 and 65535"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            "protocol":"http"                                             | it has no application-port
+            "application-port":80                                         | it has no protocol
+            "application-port":"80","protocol":"http"                     | application-port is not a whole number in range
+            "application-port":80,"protocol":"sctp"                       | protocol 'sctp' is not known
+            "application-port":80,"protocol":"http","domains":"a"         | domains is not a list
+            "application-port":80,"protocol":"http","version":1           | version is not a string
+            "application-port":80,"protocol":"http","hsts":1              | hsts is not an object
+            "application-port":80,"protocol":"http","proxy-protocol":"v3" | proxy-protocol 'v3' is not known
+            """)
+    void theProblemOfAnInvalidApplicationNamesTheField(String fields, String problem) {
+        assertThat(((DecodedMessage.Understood) decode(announcement("{\"name\":\"a\"," + fields + "}"))).problems())
+                .containsExactly("application a: " + problem);
+    }
+
+    @Test
+    void anAnnouncementThatAStateDirectoryHoldsKeepsEveryField() throws IOException {
+        String saved = """
+                {"v":1,"type":"knowledge","member":"%s","revision":3,"advertise-address":"10.0.0.9","leaving":true,"program":"1.0.0",
+                 "complete":true,"tunnel":"auto","applications":[{"name":"blog","domains":["a.test"],"paths":["/"],"listen-port":443,
+                 "application-port":80,"protocol":"h2c","version":"1","weight":7,
+                 "backend-tls":{"ca":["x"],"server-name":"b.test","insecure":false},"proxy-protocol":"v2",
+                 "hsts":{"max-age":5,"include-subdomains":true},"settings":["{}"],"compatible-with":["1.x"],
+                 "content":"c","substitutes":["index.html"],"endpoint":{"name":"web","host":"172.17.0.2","network":"172.17.0.0/16"},
+                 "branch":{"path":["lb-a"],"endpoints":2,"weight":9,"state":"fit","tenant":{"domains":["a.test"],"ports":[]}}}],
+                 "claims":{"domains":["*"],"ports":["1-2"],"addresses":["10.0.0.0/24"]},"address":"10.0.0.7"}
+                """.formatted(ID);
+
+        byte[] again = codec.encode(((DecodedMessage.Understood) decode(saved)).message());
+
+        assertThat(new JsonTrees().readTree(again)).isEqualTo(new JsonTrees().readTree(saved));
     }
 
     @Test
