@@ -148,7 +148,9 @@ public final class Roster implements AutoCloseable {
 
     private void activate(Member member) {
         Entry known = entries.get(address(member));
-        if (known == null || known.state() != State.ACTIVE || !known.name().equals(member.name())) {
+        if (known == null
+                || known.state() != State.ACTIVE
+                || !known.name().equals(RosterMessage.printable(member.name()))) {
             State state = stopping && address(member).equals(self) ? State.STOPPED : State.ACTIVE;
             merge(new Entry(address(member), member.name(), known == null ? 0 : known.incarnation() + 1, state));
         }

@@ -1,10 +1,10 @@
 package io.scrimplb.app.core.peers;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.util.ArrayList;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.scrimplb.seed.io.JsonBinding;
 import java.util.Comparator;
 import java.util.List;
 
@@ -16,10 +16,20 @@ import java.util.List;
  * @param drainMillis how long the writer, which stops, may still have requests in flight; else 0
  * @param asks whether the writer does not know the receiver's clock yet, and wants an answer
  */
-record RosterMessage(String self, long clockMillis, long drainMillis, boolean asks, List<Entry> entries) {
-    static final Codec<RosterMessage> CODEC = Codec.json(RosterMessage::write, RosterMessage::read);
+record RosterMessage(
+        String self,
+        @JsonProperty("clock") long clockMillis,
+        @JsonProperty("drain") long drainMillis,
+        @JsonInclude(NON_DEFAULT) boolean asks,
+        @JsonProperty("load-balancers") List<Entry> entries) {
+    static final Codec<RosterMessage> CODEC = Codec.of(
+            JsonBinding.STANDARD.with(State.class, String.class, State::name, State::valueOf), RosterMessage.class);
 
     private static final int MAX_TEXT_CHARS = 200;
+
+    RosterMessage {
+        self = printable(self);
+    }
 
     /** Of two entries with the same incarnation, that with the later state counts. */
     enum State {
@@ -42,49 +52,19 @@ record RosterMessage(String self, long clockMillis, long drainMillis, boolean as
                 .thenComparing(Entry::state)
                 .thenComparing(Entry::name);
 
+        Entry {
+            address = printable(address);
+            name = printable(name);
+        }
+
         Entry in(State next) {
             return new Entry(address, name, incarnation, next);
         }
     }
 
-    private JsonNode write() {
-        ObjectNode json = JsonNodeFactory.instance
-                .objectNode()
-                .put("self", self)
-                .put("clock", clockMillis)
-                .put("drain", drainMillis);
-        if (asks) {
-            json.put("asks", true);
-        }
-        ArrayNode list = json.putArray("load-balancers");
-        entries.forEach(one -> list.addObject()
-                .put("address", one.address())
-                .put("name", one.name())
-                .put("incarnation", one.incarnation())
-                .put("state", one.state().name()));
-        return json;
-    }
-
-    private static RosterMessage read(JsonNode json) {
-        List<Entry> entries = new ArrayList<>();
-        for (JsonNode one : json.path("load-balancers")) {
-            entries.add(new Entry(
-                    printable(one.path("address")),
-                    printable(one.path("name")),
-                    one.path("incarnation").asLong(),
-                    State.valueOf(one.path("state").asText())));
-        }
-        return new RosterMessage(
-                printable(json.path("self")),
-                json.path("clock").asLong(),
-                json.path("drain").asLong(),
-                json.path("asks").asBoolean(),
-                entries);
-    }
-
     /** Names are shown in terminals. */
-    private static String printable(JsonNode json) {
-        String text = json.asText().replaceAll("\\p{Cntrl}", "?");
+    static String printable(String untrusted) {
+        String text = untrusted.replaceAll("\\p{Cntrl}", "?");
         return text.substring(0, Math.min(text.length(), MAX_TEXT_CHARS));
     }
 }

@@ -1,14 +1,13 @@
 package io.scrimplb.app.core.store.credentials;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.membership.CredentialRef;
+import io.scrimplb.membership.wire.ClaimsJson;
+import io.scrimplb.seed.io.JsonBinding;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -35,27 +34,30 @@ final class CredentialTable {
     static final Duration KEEP_SESSIONS = Duration.ofHours(1);
 
     /** A part of a table, or all of it: a message, and the content of the file. */
-    record Change(List<IssuedCredential> issued, Set<String> revoked) {
-        static final Codec<Change> CODEC = Codec.json(Change::write, Change::read);
+    record Change(
+            @JsonProperty(required = true) List<IssuedCredential> issued,
+            @JsonProperty(required = true) Set<String> revoked) {
+        private static final JsonBinding BINDING = ClaimsJson.addTo(JsonBinding.STANDARD)
+                .with(
+                        IssuedCredential.Kind.class,
+                        String.class,
+                        IssuedCredential.Kind::name,
+                        IssuedCredential.Kind::valueOf);
+
+        static final Codec<Change> CODEC = Codec.json(BINDING::toTree, Change::read);
 
         static Change of(IssuedCredential one) {
             return new Change(List.of(one), Set.of());
         }
 
-        private JsonNode write() {
-            ObjectNode json = JsonNodeFactory.instance.objectNode();
-            ArrayNode list = json.putArray("issued");
-            issued.forEach(one -> one.write(list.addObject()));
-            revoked.forEach(json.putArray("revoked")::add);
-            return json;
-        }
-
         private static Change read(JsonNode json) {
-            List<IssuedCredential> issued = new ArrayList<>();
-            json.required("issued").forEach(one -> issued.add(IssuedCredential.read(one)));
-            Set<String> revoked = new HashSet<>();
-            json.required("revoked").forEach(id -> revoked.add(id.asText()));
-            return new Change(issued, revoked);
+            Change change = BINDING.fromTree(json, Change.class);
+            for (IssuedCredential credential : change.issued()) {
+                if (!CredentialRef.isId(credential.id())) {
+                    throw new IllegalArgumentException("a malformed id");
+                }
+            }
+            return change;
         }
     }
 

@@ -1,13 +1,12 @@
 package io.scrimplb.app.core.store.credentials;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.core.config.ConsoleConfig;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
-import io.scrimplb.membership.wire.ClaimsJson;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
@@ -35,7 +34,7 @@ public record IssuedCredential(
         String parent,
         Instant created,
         Optional<Instant> expires,
-        String rule) {
+        @JsonInclude(NON_DEFAULT) String rule) {
     public static final String BACKEND = "backend";
     public static final String LOAD_BALANCER = "lb";
 
@@ -129,33 +128,5 @@ public record IssuedCredential(
 
     IssuedCredential until(Instant end) {
         return new IssuedCredential(id, kind, name, role, claims, authority, parent, created, Optional.of(end));
-    }
-
-    void write(ObjectNode json) {
-        json.put("id", id).put("kind", kind.name()).put("name", name).put("role", role);
-        json.put("authority", authority).put("parent", parent).put("created", created.toString());
-        expires.ifPresent(end -> json.put("expires", end.toString()));
-        if (!rule.isEmpty()) {
-            json.put("rule", rule);
-        }
-        ClaimsJson.write(claims, json.putObject("claims"));
-    }
-
-    /** Throws a runtime exception if it is malformed. */
-    static IssuedCredential read(JsonNode json) {
-        if (!CredentialRef.isId(json.path("id").asText())) {
-            throw new IllegalArgumentException("a malformed id");
-        }
-        return new IssuedCredential(
-                json.path("id").asText(),
-                Kind.valueOf(json.path("kind").asText()),
-                json.path("name").asText(),
-                json.path("role").asText(),
-                ClaimsJson.read(json.required("claims")).orElseThrow(),
-                json.path("authority").asText(),
-                json.path("parent").asText(),
-                Instant.parse(json.path("created").asText()),
-                Optional.ofNullable(json.get("expires")).map(end -> Instant.parse(end.asText())),
-                json.path("rule").asText());
     }
 }

@@ -80,7 +80,7 @@ public final class EmbeddedStore implements ConfigStore {
     public EmbeddedStore(StateDirectory state, ConfigurationRules rules, Peers peers, Roster roster) {
         this.directory = directory(state);
         this.peers = peers;
-        this.topic = peers.topic(TOPIC, StoreCodec.CODEC);
+        this.topic = peers.topic(TOPIC, StoreMessage.CODEC);
         documents = new SharedDocuments(new DirectoryFiles(directory), rules, topic, roster, EmbeddedStore::millis);
     }
 

@@ -1,16 +1,15 @@
 package io.scrimplb.app.core.store.embedded;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JsonPointer;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.store.DocumentContent;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Provenance;
 import io.scrimplb.app.core.store.Revision;
-import io.scrimplb.seed.io.JsonTrees;
-import java.time.DateTimeException;
+import io.scrimplb.seed.io.JsonBinding;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -30,9 +29,6 @@ import java.util.Set;
  * Thread-safe.
  */
 final class RevisionCodec {
-    private static final String REPLACED = "replaced";
-    private static final JsonTrees MAPPER = new JsonTrees();
-
     private RevisionCodec() {}
 
     /** @param damaged number of lines that cannot be used */
@@ -41,13 +37,12 @@ final class RevisionCodec {
     static String write(DocumentHistory history) {
         List<Revision> revisions = history.revisions();
         StringBuilder text = new StringBuilder();
-        ObjectNode first = MAPPER.createObjectNode();
-        ArrayNode replaced = first.putArray(REPLACED);
         // Parents are in the lines of their successors.
         Set<String> parents = new HashSet<>();
         revisions.forEach(revision -> parents.addAll(revision.parents()));
-        history.replaced().stream().filter(id -> !parents.contains(id)).forEach(replaced::add);
-        text.append(first).append('\n');
+        List<String> forgotten =
+                history.replaced().stream().filter(id -> !parents.contains(id)).toList();
+        text.append(JsonBinding.STANDARD.toText(new FirstLine(forgotten))).append('\n');
         revisions.forEach(revision -> text.append(write(revision)).append('\n'));
         return text.toString();
     }
@@ -75,76 +70,76 @@ final class RevisionCodec {
 
     private static boolean readReplaced(String line, List<String> replaced) {
         try {
-            JsonNode json = MAPPER.readTree(line);
-            if (json == null || !json.path(REPLACED).isArray()) {
-                return false;
-            }
-            json.path(REPLACED).forEach(id -> replaced.add(id.asText()));
+            replaced.addAll(JsonBinding.STANDARD.fromText(line, FirstLine.class).replaced());
             return true;
-        } catch (JsonProcessingException e) {
+        } catch (IllegalArgumentException damaged) {
             return false;
         }
     }
 
-    private static String write(Revision revision) {
-        return MAPPER.text(json(revision));
+    static String write(Revision revision) {
+        return JsonBinding.STANDARD.toText(Line.of(revision));
     }
 
-    static ObjectNode json(Revision revision) {
-        ObjectNode json = MAPPER.createObjectNode();
-        json.put("id", revision.id());
-        json.put("document", revision.key().toString());
-        json.put("number", revision.number());
-        ArrayNode parents = json.putArray("parents");
-        revision.parents().forEach(parents::add);
-        revision.content().ifPresent(content -> json.put("content", content));
-        json.put("author", revision.author());
-        json.put("time", revision.time().toString());
-        json.put("comment", revision.comment());
-        if (!revision.provenance().equals(Provenance.EDIT)) {
-            json.put("kind", revision.provenance().kind().name());
-            revision.provenance().keys().forEach(json.putArray("keys")::add);
-        }
-        return json;
-    }
-
-    private static Optional<Revision> readRevision(String text) {
+    private static Optional<Revision> readRevision(String line) {
         try {
-            return readRevision(MAPPER.readTree(text));
-        } catch (JsonProcessingException e) {
+            return Optional.of(JsonBinding.STANDARD.fromText(line, Line.class).toRevision());
+        } catch (IllegalArgumentException damaged) {
             return Optional.empty();
         }
     }
 
-    /** Empty if it is damaged, or if it breaks a rule that every load balancer checks. */
-    static Optional<Revision> readRevision(JsonNode json) {
-        try {
-            if (!json.has("id")) {
-                return Optional.empty();
-            }
-            List<String> parents = new ArrayList<>();
-            json.path("parents").forEach(id -> parents.add(id.asText()));
-            List<String> keys = new ArrayList<>();
-            json.path("keys")
-                    .forEach(key -> keys.add(JsonPointer.compile(key.asText()).toString()));
-            Optional<String> content = Optional.ofNullable(json.get("content")).map(JsonNode::asText);
+    private record FirstLine(@JsonProperty(required = true) List<String> replaced) {}
+
+    /**
+     * A revision as it is saved and sent.
+     *
+     * @param kind the name of the {@link Provenance.Kind}; absent for a plain edit
+     */
+    record Line(
+            String id,
+            String document,
+            long number,
+            List<String> parents,
+            Optional<String> content,
+            String author,
+            Instant time,
+            String comment,
+            Optional<String> kind,
+            @JsonInclude(NON_DEFAULT) List<String> keys) {
+
+        static Line of(Revision revision) {
+            Provenance provenance = revision.provenance();
+            return new Line(
+                    revision.id(),
+                    revision.key().toString(),
+                    revision.number(),
+                    revision.parents(),
+                    revision.content(),
+                    revision.author(),
+                    revision.time(),
+                    revision.comment(),
+                    provenance.equals(Provenance.EDIT)
+                            ? Optional.empty()
+                            : Optional.of(provenance.kind().name()),
+                    provenance.keys());
+        }
+
+        /** @throws IllegalArgumentException if the revision is damaged, or breaks a rule that every load balancer checks */
+        Revision toRevision() {
             if (content.isPresent() && !DocumentContent.compact(content.get()).equals(content.get())) {
-                return Optional.empty();
+                throw new IllegalArgumentException("the content is not compact");
             }
-            return Optional.of(new Revision(
-                            json.path("id").asText(),
-                            DocumentKey.parse(json.path("document").asText()),
-                            json.path("number").asLong(),
-                            parents,
-                            content,
-                            json.path("author").asText(),
-                            Instant.parse(json.path("time").asText()),
-                            json.path("comment").asText(),
-                            new Provenance(
-                                    Provenance.Kind.valueOf(json.path("kind").asText("EDIT")), keys)))
-                    .filter(Revision::intact);
-        } catch (IllegalArgumentException | DateTimeException e) {
-            return Optional.empty();
+            List<String> pointers = keys.stream()
+                    .map(key -> JsonPointer.compile(key).toString())
+                    .toList();
+            Provenance provenance = new Provenance(Provenance.Kind.valueOf(kind.orElse("EDIT")), pointers);
+            Revision revision = new Revision(
+                    id, DocumentKey.parse(document), number, parents, content, author, time, comment, provenance);
+            if (!revision.intact()) {
+                throw new IllegalArgumentException("the id does not belong to the other values");
+            }
+            return revision;
         }
     }
 }

@@ -1,14 +1,29 @@
 package io.scrimplb.app.core.store.embedded;
 
+import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.core.store.StoreException;
+import io.scrimplb.seed.io.JsonBinding;
 import java.util.Map;
 import java.util.Optional;
 
-/** The messages between the embedded stores of a cluster. */
+/**
+ * The messages between the embedded stores of a cluster. A reader ignores unknown fields and drops unknown types, so a change that older
+ * readers would misunderstand needs a new type.
+ */
 sealed interface StoreMessage {
+    Codec<StoreMessage> CODEC = Codec.of(
+            JsonBinding.STANDARD
+                    .with(DocumentKey.class, String.class, DocumentKey::toString, DocumentKey::parse)
+                    .with(
+                            Revision.class,
+                            RevisionCodec.Line.class,
+                            RevisionCodec.Line::of,
+                            RevisionCodec.Line::toRevision),
+            StoreMessage.class);
+
     /**
      * Says what a load balancer has.
      *

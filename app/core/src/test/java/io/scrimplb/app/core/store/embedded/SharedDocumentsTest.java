@@ -55,7 +55,7 @@ final class SharedDocumentsTest {
     }
 
     private static String encode(StoreMessage message) {
-        return StoreCodec.CODEC.encoder().apply(message);
+        return StoreMessage.CODEC.encoder().apply(message);
     }
 
     private void startBoth() {
@@ -510,13 +510,12 @@ final class SharedDocumentsTest {
         Revision good = table.current().documents().get(BLOG).current();
         Revision forged = new Revision(good.id(), BLOG, 9, List.of(), good.content(), "x", good.time(), "");
         Revision noObject = Revision.of(BLOG, List.of(good), Optional.of("[]"), "x", good.time(), "");
-        List<String> texts = new ArrayList<>(
-                List.of("", "{", "[]", "{\"v\":2}", "{\"v\":2,\"t\":\"digests\",\"digests\":{\"x\":1}}"));
+        List<String> texts =
+                new ArrayList<>(List.of("", "{", "[]", "{\"v\":2}", "{\"type\":\"digests\",\"digests\":{\"x\":1}}"));
         for (Revision bad : List.of(forged, noObject)) {
             texts.add(encode(new StoreMessage.Change(bad)));
             texts.add(encode(new StoreMessage.Proposal(bad)));
-            texts.add(encode(new StoreMessage.HistoryPart(
-                    BLOG, 0, true, false, RevisionCodec.json(bad).toString())));
+            texts.add(encode(new StoreMessage.HistoryPart(BLOG, 0, true, false, RevisionCodec.write(bad))));
         }
         texts.add(encode(new StoreMessage.HistoryPart(BLOG, 0, true, false, "{\"replaced\":[\"" + good.id() + "\"]}")));
 

@@ -56,7 +56,7 @@ final class SimulatedStores {
                 wipes = machine.wipes;
                 files.files.clear();
             }
-            Topic<StoreMessage> topic = process.peers.topic(EmbeddedStore.TOPIC, StoreCodec.CODEC);
+            Topic<StoreMessage> topic = process.peers.topic(EmbeddedStore.TOPIC, StoreMessage.CODEC);
             SharedDocuments started = new SharedDocuments(files, rules, topic, process.roster, fleet::millis);
             documents = started;
             try {
