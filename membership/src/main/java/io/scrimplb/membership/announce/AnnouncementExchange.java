@@ -258,9 +258,14 @@ public final class AnnouncementExchange {
 
     /** When {@link #runDue} has something to do next; empty if never. */
     public OptionalLong nextDue() {
-        return Stream.of(backends.nextDue(), reports.nextDue(), condition.nextDue(), problems.nextDue())
-                .flatMapToLong(OptionalLong::stream)
-                .min();
+        OptionalLong first = OptionalLong.empty();
+        for (OptionalLong due :
+                List.of(backends.nextDue(), reports.nextDue(), condition.nextDue(), problems.nextDue())) {
+            if (due.isPresent() && (first.isEmpty() || due.getAsLong() < first.getAsLong())) {
+                first = due;
+            }
+        }
+        return first;
     }
 
     /** A connection with a member opened. Its address may be new. */

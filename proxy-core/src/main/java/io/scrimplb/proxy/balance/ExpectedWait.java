@@ -27,10 +27,13 @@ final class ExpectedWait {
     ExpectedWait(List<Endpoint> endpoints, long noticeableNanos) {
         this.noticeableNanos = noticeableNanos;
         // A child works at as many requests in the same time as the endpoints behind it.
-        long behind = endpoints.stream().mapToLong(Endpoint::size).sum();
-        this.meanWeight = behind == 0
-                ? 1
-                : endpoints.stream().mapToDouble(Endpoint::weight).sum() / behind;
+        long behind = 0;
+        double weights = 0;
+        for (Endpoint endpoint : endpoints) {
+            behind += endpoint.size();
+            weights += endpoint.weight();
+        }
+        this.meanWeight = behind == 0 ? 1 : weights / behind;
     }
 
     /** Negative if the first one will clearly be quicker, positive if the second one will, 0 if the difference is small. */

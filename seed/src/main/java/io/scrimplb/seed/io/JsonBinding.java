@@ -18,6 +18,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
+import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -66,10 +67,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JsonBinding {
     /** The binding for the types that are listed above. */
-    public static final JsonBinding STANDARD = new JsonBinding(Map.of())
-            .with(Instant.class, String.class, Instant::toString, Instant::parse)
-            .with(Duration.class, Long.class, Duration::toMillis, Duration::ofMillis)
-            .with(byte[].class, String.class, Base64.getEncoder()::encodeToString, Base64.getDecoder()::decode);
+    public static final JsonBinding STANDARD = new JsonBinding(Map.of());
 
     /** On a list or set: elements that cannot be read are left out, instead of refusing the whole document. */
     @Retention(RetentionPolicy.RUNTIME)
@@ -202,6 +200,12 @@ public final class JsonBinding {
             return Double.isFinite(number) ? NODES.numberNode(number) : NODES.nullNode();
         } else if (value instanceof Enum<?> constant) {
             return NODES.textNode(label(constant));
+        } else if (value instanceof Instant time) {
+            return NODES.textNode(time.toString());
+        } else if (value instanceof Duration duration) {
+            return NODES.numberNode(duration.toMillis());
+        } else if (value instanceof byte[] bytes) {
+            return NODES.textNode(Base64.getEncoder().encodeToString(bytes));
         }
         throw new IllegalStateException("no JSON form for " + value.getClass());
     }
@@ -323,6 +327,17 @@ public final class JsonBinding {
         } else if (type == double.class || type == Double.class) {
             require(json.isNumber() && Double.isFinite(json.doubleValue()), "must be a number");
             return json.doubleValue();
+        } else if (type == Duration.class) {
+            return Duration.ofMillis((Long) readScalar(json, long.class));
+        } else if (type == Instant.class || type == byte[].class) {
+            String text = (String) readScalar(json, String.class);
+            try {
+                return type == Instant.class
+                        ? Instant.parse(text)
+                        : Base64.getDecoder().decode(text);
+            } catch (DateTimeException | IllegalArgumentException e) {
+                throw new JsonBindingException("", "is not valid", e);
+            }
         } else if (type.isEnum()) {
             for (Object value : type.getEnumConstants()) {
                 Enum<?> constant = (Enum<?>) value;

@@ -38,12 +38,18 @@ final class BanShard {
             boolean ipv4 = Network.isIpv4(packed[i * Ban.WORDS], packed[i * Ban.WORDS + 1]);
             lengths.set(Ban.length(words, i * Ban.SHORT_WORDS) + (ipv4 ? Network.BITS : 0));
         }
-        this.afterUnban = IntStream.range(0, size)
-                .filter(i -> Ban.lifted(packed, i * Ban.WORDS) != 0)
-                .toArray();
-        this.liftedMillis = Arrays.stream(afterUnban)
-                .mapToLong(i -> Ban.lifted(packed, i * Ban.WORDS))
-                .toArray();
+        int[] lifted = new int[size];
+        int count = 0;
+        for (int i = 0; i < size; i++) {
+            if (Ban.lifted(packed, i * Ban.WORDS) != 0) {
+                lifted[count++] = i;
+            }
+        }
+        this.afterUnban = Arrays.copyOf(lifted, count);
+        this.liftedMillis = new long[count];
+        for (int i = 0; i < count; i++) {
+            liftedMillis[i] = Ban.lifted(packed, afterUnban[i] * Ban.WORDS);
+        }
         this.digest = digest(0, size);
     }
 

@@ -6,6 +6,7 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -20,7 +21,7 @@ final class BanTable {
     static final int OPERATOR_SHARDS = 16;
     static final int SHARDS = OPERATOR_SHARDS + 1;
     static final BanTable EMPTY =
-            new BanTable(Stream.generate(() -> BanShard.EMPTY).limit(SHARDS).toArray(BanShard[]::new));
+            new BanTable(Collections.nCopies(SHARDS, BanShard.EMPTY).toArray(new BanShard[0]));
 
     private static final int AUTOMATIC = OPERATOR_SHARDS;
 

@@ -33,9 +33,10 @@ public final class HybridClock {
      */
     public long after(long knownMillis) {
         long monotonic = monotonicMillis();
-        long fastest = offsets.values().stream()
-                .mapToLong(offset -> monotonic + offset)
-                .reduce(wall.millis(), Math::max);
+        long fastest = wall.millis();
+        for (long offset : offsets.values()) {
+            fastest = Math.max(fastest, monotonic + offset);
+        }
         return Math.max(fastest, knownMillis + 1);
     }
 

@@ -147,6 +147,8 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
                 "-XX:+UnlockDiagnosticVMOptions",
                 "-XX:AsyncDeflationInterval=10000",
                 "-XX:GuaranteedSafepointInterval=10000",
+                // Java 17 would generate and load a class for each constructor that reflection has called 15 times.
+                "-Dsun.reflect.inflationThreshold=" + Integer.MAX_VALUE,
                 "-XX:-UsePerfData"));
         options.addAll(optimizing ? OPTIMIZING : QUICK);
         if (!optimizing && Runtime.version().feature() <= LAST_JAVA_WITH_SWEEPER) {
