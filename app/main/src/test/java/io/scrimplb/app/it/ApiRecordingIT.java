@@ -127,8 +127,15 @@ class ApiRecordingIT {
             """;
 
     /** Fields whose values depend on timing or on the load of the machine. They are left out. */
-    private static final Set<String> VARYING_FIELDS =
-            Set.of("uptime-seconds", "cpu", "memory", "memory-bytes", "trend", "left-seconds", "answered-seconds-ago");
+    private static final Set<String> VARYING_FIELDS = Set.of(
+            "uptime-seconds",
+            "availability",
+            "cpu",
+            "memory",
+            "memory-bytes",
+            "trend",
+            "left-seconds",
+            "answered-seconds-ago");
 
     /** Regular expressions for what varies within a text, each followed by its replacement. */
     private static final List<List<String>> VARYING_TEXT = List.of(
