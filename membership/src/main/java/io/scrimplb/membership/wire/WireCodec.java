@@ -140,15 +140,18 @@ public final class WireCodec {
                         BINDING.fromTree(json, WireMessage.Report.class).problems()));
             case "problems" ->
                 DecodedMessage.of(BINDING.fromTree(json, Problems.class).toMessage());
-            case "condition" -> checkCondition(BINDING.fromTree(json, WireMessage.Condition.class));
-            case "progress" -> checkProgress(BINDING.fromTree(json, WireMessage.Progress.class));
+            case "condition" -> readCondition(json);
+            case "progress" -> readProgress(json);
             case "ask" -> checkAsk(BINDING.fromTree(json, WireMessage.Ask.class));
             case "answer" -> DecodedMessage.of(BINDING.fromTree(json, WireMessage.Answer.class));
             default -> new DecodedMessage.Unknown("type " + ApplicationRules.printable(type));
         };
     }
 
-    private static DecodedMessage checkCondition(WireMessage.Condition message) {
+    private static DecodedMessage readCondition(JsonNode json) {
+        checkSizes(json, "not-ready");
+        checkSizes(json.path("drain"), "applications", "holds");
+        WireMessage.Condition message = BINDING.fromTree(json, WireMessage.Condition.class);
         WireLimits.require(message.sequence() > 0, "sequence is not positive");
         checkIdentities("not-ready", message.condition().notReady());
         DrainRequest drain = message.condition().drain().orElse(null);
@@ -160,7 +163,12 @@ public final class WireCodec {
         return DecodedMessage.of(message);
     }
 
-    private static DecodedMessage checkProgress(WireMessage.Progress message) {
+    private static DecodedMessage readProgress(JsonNode json) {
+        checkSizes(json, "needed", "in-flight", "usage");
+        for (JsonNode usage : json.path("usage")) {
+            checkSizes(usage, "versions");
+        }
+        WireMessage.Progress message = BINDING.fromTree(json, WireMessage.Progress.class);
         DrainProgress progress = message.progress();
         WireLimits.require(progress.number() > 0, "number is not positive");
         checkIdentities("needed", progress.needed());
@@ -179,16 +187,24 @@ public final class WireCodec {
                 : DecodedMessage.of(message);
     }
 
+    /**
+     * Refuses sets and maps that are too large. This must precede the binding, because the records copy them with {@code Set.copyOf} and
+     * {@code Map.copyOf}, which take quadratic time if the sender chooses names with similar hash codes.
+     */
+    private static void checkSizes(JsonNode json, String... fields) {
+        for (String field : fields) {
+            WireLimits.require(json.path(field).size() <= WireLimits.APPLICATIONS, field + " has too many entries");
+        }
+    }
+
     private static void checkNames(String field, Set<String> names) {
-        WireLimits.require(
-                names.size() <= WireLimits.APPLICATIONS && names.stream().allMatch(ApplicationRules::isName),
-                field + " is not a list of applications, or too long");
+        WireLimits.require(names.stream().allMatch(ApplicationRules::isName), field + " is not a list of applications");
     }
 
     private static void checkIdentities(String field, Set<String> names) {
         WireLimits.require(
-                names.size() <= WireLimits.APPLICATIONS && names.stream().allMatch(ApplicationRules::isNameOrIdentity),
-                field + " is not a list of applications and endpoints, or too long");
+                names.stream().allMatch(ApplicationRules::isNameOrIdentity),
+                field + " is not a list of applications and endpoints");
     }
 
     /** A {@link WireMessage.PeerMessage} whose content is {@linkplain WireLimits#split split}. */
@@ -205,7 +221,9 @@ public final class WireCodec {
     }
 
     /** The {@link MemberProblems}. Lists that are too long are refused here, whereas that record would cut them. */
-    private record Problems(List<MemberProblems.Entry> problems, List<Target> targets) {
+    private record Problems(
+            @JsonProperty(required = true) List<MemberProblems.Entry> problems,
+            @JsonProperty(required = true) List<Target> targets) {
         record Target(int port, String target) {}
 
         Problems {

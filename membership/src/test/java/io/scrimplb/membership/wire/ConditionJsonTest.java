@@ -17,6 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -95,6 +96,27 @@ class ConditionJsonTest {
         assertThat(bytes).hasSizeLessThan(WireLimits.TOKEN_MESSAGE_BYTES);
     }
 
+    /** The messages lack required fields, so the binding would refuse them for another reason if it came first. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            not-ready    | "a%d"   | "type":"condition","not-ready":[%s]
+            applications | "a%d"   | "type":"condition","drain":{"applications":[%s]}
+            holds        | "a%d":1 | "type":"condition","drain":{"holds":{%s}}
+            needed       | "a%d"   | "type":"progress","needed":[%s]
+            in-flight    | "a%d":1 | "type":"progress","in-flight":{%s}
+            usage        | "a%d":1 | "type":"progress","usage":{%s}
+            versions     | "a%d":1 | "type":"progress","usage":{"blog":{"versions":{%s}}}
+            """)
+    void tooManyNamesAreRefusedBeforeTheyAreHashed(String field, String entry, String fields) {
+        String entries = IntStream.rangeClosed(0, WireLimits.APPLICATIONS)
+                .mapToObj(entry::formatted)
+                .collect(Collectors.joining(","));
+        byte[] bytes = ("{\"v\":1," + fields.formatted(entries) + "}").getBytes(StandardCharsets.UTF_8);
+
+        assertThat(codec.decode(bytes, 0, bytes.length))
+                .isEqualTo(new DecodedMessage.Malformed(field + " has too many entries"));
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -120,6 +142,8 @@ class ConditionJsonTest {
                 "\"type\":\"progress\",\"number\":1,\"in-flight\":{\"a b\":1}",
                 "\"type\":\"progress\",\"number\":1,\"in-flight\":{\"blog\":\"1\"}",
                 "\"type\":\"progress\",\"number\":1,\"in-flight\":{},\"needed\":{}",
+                "\"type\":\"problems\",\"problems\":[]",
+                "\"type\":\"problems\",\"targets\":[]",
             })
     void malformedMessagesAreRefused(String fields) {
         byte[] bytes = ("{\"v\":1," + fields + "}").getBytes(StandardCharsets.UTF_8);

@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.peers;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -13,7 +14,10 @@ import java.util.stream.Collectors;
  * @param missing names of the others, each with a reason such as {@code is away}. They get it later
  * @param isProvisional whether a majority may exist that does not know the change, and may accept a competing one
  */
-public record Replication(Set<String> on, Map<String, String> missing, boolean isProvisional) {
+public record Replication(
+        Set<String> on,
+        Map<String, String> missing,
+        @JsonProperty(required = true) boolean isProvisional) {
     public Replication {
         on = Set.copyOf(on);
         missing = Map.copyOf(missing);

@@ -19,7 +19,7 @@ import java.util.List;
 record RosterMessage(
         String self,
         @JsonProperty("clock") long clockMillis,
-        @JsonProperty("drain") long drainMillis,
+        @JsonProperty("drain") @JsonInclude(NON_DEFAULT) long drainMillis,
         @JsonInclude(NON_DEFAULT) boolean asks,
         @JsonProperty("load-balancers") List<Entry> entries) {
     static final Codec<RosterMessage> CODEC = Codec.of(

@@ -1,12 +1,21 @@
 package io.scrimplb.app.core.store.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 /** Messages as running load balancers send them. A change here splits a cluster during an upgrade. */
 class StoreMessageTest {
+    @Test
+    void anAnswerThatDoesNotSayWhetherItIsProvisionalIsRefused() {
+        String text = "{\"type\":\"accepted\",\"revision\":\"r\",\"replication\":{}}";
+
+        assertThatThrownBy(() -> StoreMessage.CODEC.decoder().decode(text))
+                .hasMessage("replication.is-provisional: is missing");
+    }
+
     @Test
     void eachMessageIsReadAndWrittenUnchangedAndUnknownFieldsAreIgnored() throws IOException {
         String samples = """
