@@ -8,6 +8,7 @@ import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.routing.ListenerHandle;
+import io.scrimplb.proxy.transport.RequestPacer;
 import io.scrimplb.proxy.transport.Sweepable;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +48,7 @@ public interface ClientStream {
         connection.close();
     }
 
-    /** The pacer of the client's connection; null if its requests always start at once. */
+    /** The pacer for the next request; null if the client's requests always start at once. */
     default @Nullable RequestPacer pacer() {
         return null;
     }

@@ -18,6 +18,8 @@ import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.transport.Footprint;
+import io.scrimplb.proxy.transport.PausedTransfer;
+import io.scrimplb.proxy.transport.RequestPacer;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.proxy.upstream.Attempt;
 import io.scrimplb.proxy.upstream.Upstream;
@@ -43,7 +45,8 @@ public final class Exchange {
     private final RequestFacts facts = new RequestFacts();
     private final OutgoingRequest request = new OutgoingRequest();
     private final ExchangeProgress progress = new ExchangeProgress();
-    private final RequestPacer.Ticket ticket = new RequestPacer.Ticket();
+    private final RequestPacer.Ticket ticket = new RequestPacer.Ticket(() -> client().isWritable(), this::resumeHeld);
+    private final PausedTransfer paused;
     private final ExchangeRecord accounting;
     private final EndpointSearch search;
     private final ResponseRelay response;
@@ -73,6 +76,7 @@ public final class Exchange {
 
     Exchange(ExchangeResources resources) {
         this.resources = resources;
+        this.paused = new PausedTransfer(resources.loop());
         this.accounting = new ExchangeRecord(resources);
         this.search = new EndpointSearch(resources, this, request, accounting);
         this.response = new ResponseRelay(this, facts, request, search, progress, accounting);
@@ -93,12 +97,13 @@ public final class Exchange {
         facts.take(head, resources.requestIds());
         progress.begin(now());
         accounting.begin(from, head, facts, startNanos, proxies());
-        boolean mayStart = ticket.begin(from);
+        boolean mayStart = ticket.begin(from.pacer());
         FilterRunner runner = resources.filterRunner().of(this, from, snapshot(), head, facts, trusted);
         if (mayStart) {
             runner.begin(in);
         } else {
-            ticket.enqueue(runner.postpone());
+            runner.postpone();
+            ticket.enqueue();
         }
     }
 
@@ -120,6 +125,12 @@ public final class Exchange {
     private void useLatestSnapshot() {
         snapshot = resources.context().snapshot();
         trusted = client().peer().trusted(snapshot().trusted(client().listener()));
+    }
+
+    private void resumeHeld() {
+        if (held != null) {
+            held.resume(passing -> null);
+        }
     }
 
     /** Goes on with a request that has waited. */
@@ -270,22 +281,26 @@ public final class Exchange {
         flushEndpoint();
     }
 
+    /** The client takes no more of the response, so the rest of it stays in the connection to the endpoint. */
+    void responseWaits(Channel endpointChannel) {
+        ticket.responseWaits();
+        paused.begin(client().holder(), endpointChannel);
+    }
+
     /** The client takes more of the response again. */
     public void clientWritable() {
         progress.advanced(now());
         EndpointStream from = endpoint;
         if (from != null) {
             ticket.responseMoves();
+            paused.end();
             from.setReading(true);
         }
     }
 
     /** The client's connection or stream has ended. */
     public void clientGone() {
-        Channel own = endpoint == null ? null : endpoint.ownChannel();
-        if (own != null) {
-            resources.loop().memory().abandoned(client().holder(), own);
-        }
+        paused.abandon();
         dropEndpoint();
         end(ErrorCause.CLIENT_ABORTED);
     }
@@ -297,7 +312,7 @@ public final class Exchange {
                 && held.awaitsRoutes()
                 && !ticket.isQueued()
                 && !resources.context().routesExpired(nowNanos)) {
-            held.resume(passing -> null);
+            resumeHeld();
         }
         if (awaitsBody && nowNanos - awaitsBodySinceNanos > BODY_START_NANOS) {
             awaitsBody = false;
@@ -488,6 +503,7 @@ public final class Exchange {
     void end(@Nullable ErrorCause cause) {
         awaitsBody = false;
         ticket.end(cause == null);
+        paused.end();
         request.drop();
         accounting.end(cause, search.attempt().retries());
         search.attempt().end(Outcome.of(cause));
@@ -505,6 +521,7 @@ public final class Exchange {
     /** The endpoint's stream has ended, or belongs to somebody else now. */
     void forgetEndpoint() {
         endpoint = null;
+        paused.end();
     }
 
     /** Stops the request at its endpoint, or stops waiting for one. */

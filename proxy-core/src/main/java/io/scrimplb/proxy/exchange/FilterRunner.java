@@ -112,10 +112,9 @@ final class FilterRunner extends ParsedRequest {
     }
 
     /** Suspends a new request before its first filter. Call it instead of {@link #begin}. */
-    HeldRequest postpone() {
-        HeldRequest waiting = suspend(() -> {});
+    void postpone() {
+        suspend(() -> {});
         go(false, Unpooled.EMPTY_BUFFER);
-        return waiting;
     }
 
     /** Every request of a client passes here before any filter, condition or balancing policy reads its headers. */
@@ -141,7 +140,7 @@ final class FilterRunner extends ParsedRequest {
         if (reply != null) {
             return false;
         }
-        if (loop.memory().budget().isRefused(stream().holder().clientChannel(), loop.now())) {
+        if (loop.memory().budget().isRefused(stream().holder().clientChannel())) {
             reply = LocalReply.MEMORY_LIMIT;
             return false;
         }

@@ -6,6 +6,7 @@ import io.scrimplb.proxy.filter.SuspendedRequest;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.RequestPacer;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

@@ -157,8 +157,9 @@ public final class ResponseRelay {
         EndpointStream from = exchange.endpoint();
         if (from != null && !exchange.client().isWritable()) {
             from.setReading(false);
-            if (from.ownChannel() != null) {
-                exchange.ticket().responseWaits();
+            Channel own = from.ownChannel();
+            if (own != null) {
+                exchange.responseWaits(own);
             }
         }
     }

@@ -16,9 +16,12 @@ import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.tls.TlsSession;
+import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.LingeringClose;
+import io.scrimplb.proxy.transport.RequestPacer;
 import io.scrimplb.proxy.transport.SendBuffer;
 import io.scrimplb.proxy.transport.Sweepable;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +37,10 @@ final class H1ClientStream implements ClientStream {
     private final ResponseFraming framing = new ResponseFraming();
     private @Nullable ClientPeer peer;
     private @Nullable BoundConnections bound;
+
+    /** The key of the client, or empty if its requests are not paced; null until the first request. */
+    private @Nullable OptionalLong pacedClient;
+
     private long received;
     private long bytesInBeforeHead;
     private long bytesOut;
@@ -161,6 +168,16 @@ final class H1ClientStream implements ClientStream {
             peer = known;
         }
         return known;
+    }
+
+    @Override
+    public @Nullable RequestPacer pacer() {
+        if (pacedClient == null) {
+            pacedClient = ClientAddresses.mayBeShared(channel())
+                    ? OptionalLong.empty()
+                    : OptionalLong.of(ClientAddresses.clientKey(channel()));
+        }
+        return pacedClient.isEmpty() ? null : h1.loop.memory().shares().pacer(pacedClient.getAsLong());
     }
 
     @Override

@@ -15,6 +15,7 @@ import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.HeldInput;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.PausedTransfer;
 import io.scrimplb.proxy.transport.SendBuffer;
 import java.net.InetAddress;
 import java.util.function.Predicate;
@@ -29,6 +30,7 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
     private final Channel endpoint;
     private final Loop loop;
     private final SendBuffer sending;
+    private final PausedTransfer paused;
     private final long idleNanos;
     private boolean ended;
     private boolean clientEnded;
@@ -41,6 +43,7 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
         this.endpoint = endpoint;
         this.loop = loop;
         this.sending = loop.sendingTo(endpoint);
+        this.paused = new PausedTransfer(loop);
         this.idleNanos = idleNanos;
         this.activeNanos = loop.now();
     }
@@ -61,7 +64,7 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
         if (afterHead.isReadable()) {
             toClient(afterHead.readRetainedSlice(afterHead.readableBytes()));
         }
-        endpoint.config().setAutoRead(client.isWritable());
+        setReading(client.isWritable());
     }
 
     /**
@@ -99,13 +102,24 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
 
     /** The client accepts data again. */
     void clientWritable() {
-        if (!ended) {
-            endpoint.config().setAutoRead(true);
+        setReading(true);
+    }
+
+    private void setReading(boolean on) {
+        if (ended) {
+            return;
+        }
+        endpoint.config().setAutoRead(on);
+        if (on) {
+            paused.end();
+        } else {
+            paused.begin(client.holder(), endpoint);
         }
     }
 
     /** The client's stream is closed. */
     void clientGone(boolean reset) {
+        paused.abandon();
         if (end(reset ? ByteRelay.Ending.CLIENT_RESET : ByteRelay.Ending.CLOSED)) {
             if (reset) {
                 LingeringClose.reset(endpoint);
@@ -168,7 +182,7 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
         account.sent(bytes.readableBytes());
         client.responseBody(bytes, false);
         if (!ended && !client.isWritable()) {
-            endpoint.config().setAutoRead(false);
+            setReading(false);
         }
     }
 
@@ -216,6 +230,7 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
             return false;
         }
         ended = true;
+        paused.end();
         client.upgradeEnded();
         account.ended(how);
         return true;

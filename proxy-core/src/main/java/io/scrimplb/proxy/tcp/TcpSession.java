@@ -26,12 +26,14 @@ import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.ProxyHeader;
+import io.scrimplb.proxy.transport.RequestPacer;
 import io.scrimplb.proxy.transport.SweepableHandler;
 import io.scrimplb.proxy.upstream.Attempt;
 import io.scrimplb.proxy.upstream.ConnectRace;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -44,6 +46,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class TcpSession extends SweepableHandler implements ByteRelay.Events {
     private static final Logger log = LoggerFactory.getLogger(TcpSession.class);
+
+    /** A session that ends after the endpoint has sent no more than this cannot have had to wait for its client. */
+    private static final int SHORT_SESSION_BYTES = 64 * 1024;
 
     private final EventLoops loops;
     private final Loop loop;
@@ -68,6 +73,9 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
 
     /** The one that began last, or the one that is used. */
     private @Nullable ChannelFuture connecting;
+
+    /** Null until the session has begun. */
+    private RequestPacer.@Nullable Ticket ticket;
 
     private boolean ended;
 
@@ -126,15 +134,26 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         this.client = client;
         loop.addToSweep(this);
         loop.memory().charge(Footprint.EXCHANGE);
-        route(client, lookUp);
+        ticket = new RequestPacer.Ticket(() -> true, () -> loop.executor().execute(() -> route(client, lookUp)));
+        RequestPacer pacer = ClientAddresses.mayBeShared(client)
+                ? null
+                : loop.memory().shares().pacer(ClientAddresses.clientKey(client));
+        if (ticket.begin(pacer)) {
+            route(client, lookUp);
+        } else {
+            ticket.enqueue();
+        }
     }
 
     private void route(Channel client, Function<Snapshot, @Nullable Upstream> lookUp) {
+        if (ended) {
+            return;
+        }
         unrouted = context.routesExpired(loop.tick()) ? () -> route(client, lookUp) : null;
         if (unrouted != null) {
             return;
         }
-        if (loop.memory().budget().isRefused(client, loop.now())) {
+        if (loop.memory().budget().isRefused(client)) {
             end(ErrorCause.MEMORY_LIMIT);
             client.close();
             return;
@@ -390,6 +409,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     @Override
     public void sent(int bytes) {
         bytesOut += bytes;
+        Objects.requireNonNull(ticket).received(bytes);
         counters().transferred(loop.index(), 0, bytes);
         listener.counters().sent(loop.index(), bytes);
     }
@@ -420,6 +440,9 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
             // Must happen even if the rest fails, or the session counts as active for ever.
             attempt.end(connectNanos < 0 ? Outcome.ABANDONED : Outcome.ANSWERED);
             attempt.reset();
+            if (ticket != null) {
+                ticket.end(cause == null && bytesOut <= SHORT_SESSION_BYTES);
+            }
             context.ended(loop.index());
         }
     }

@@ -115,6 +115,7 @@ public final class ByteRelay implements Sweepable {
 
     private final RelaySide clientSide;
     private final RelaySide endpointSide;
+    private final PausedTransfer download;
 
     /**
      * Prepares a relay. {@link #start} starts it. No other handler may read from the channels any more.
@@ -129,6 +130,7 @@ public final class ByteRelay implements Sweepable {
         this.events = events;
         this.clientSide = new RelaySide(this, loop, client, endpoint, Ending.CLIENT_RESET);
         this.endpointSide = new RelaySide(this, loop, endpoint, client, Ending.ENDPOINT_RESET);
+        this.download = new PausedTransfer(loop);
     }
 
     /**
@@ -301,6 +303,18 @@ public final class ByteRelay implements Sweepable {
         }
     }
 
+    /** One side is read again, or has to wait until the other side takes more. */
+    void readingChanged(RelaySide side, boolean reading) {
+        if (side != endpointSide || ended()) {
+            return;
+        }
+        if (reading) {
+            download.end();
+        } else {
+            download.begin(this, endpoint);
+        }
+    }
+
     /** Pending data was sent. */
     void progressed() {
         active = true;
@@ -336,7 +350,9 @@ public final class ByteRelay implements Sweepable {
         }
         ending = how;
         if (how != Ending.EVICTED && endpoint.isActive()) {
-            loop.memory().abandoned(this, endpoint);
+            download.abandon();
+        } else {
+            download.end();
         }
         close(how);
         events.ended(how);

@@ -103,7 +103,7 @@ public record ClientAddresses(
      * Whether the channel is {@linkplain #isShared shared}, or comes from this host or a private network. That is how clients arrive through
      * Docker's userland proxy or a tunnel that nobody has configured as trusted.
      */
-    static boolean mayBeShared(Channel channel) {
+    public static boolean mayBeShared(Channel channel) {
         return isShared(channel) || of(channel).isNearby();
     }
 

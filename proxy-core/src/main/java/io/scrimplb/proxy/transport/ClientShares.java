@@ -1,19 +1,20 @@
 package io.scrimplb.proxy.transport;
 
 import io.netty.channel.Channel;
+import io.netty.util.collection.LongObjectHashMap;
+import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 
 /**
  * Keeps each {@linkplain ClientAddresses#clientKey client} within {@link MemoryBudget#CLIENT_SHARE_BYTES} and {@link
  * MemoryBudget#CLIENT_CEILING_BYTES}, whatever its protocols are. Each event loop has one instance, which runs on that loop and publishes what
  * its clients hold, because the connections of a client are spread over all loops.
  */
-final class ClientShares {
+public final class ClientShares {
     /** What counts for each of the two limits. */
     private record Usage(long shareBytes, long ceilingBytes) {
         static final Usage NONE = new Usage(0, 0);
@@ -35,42 +36,70 @@ final class ClientShares {
     /** What the responses held that each client has abandoned since the last sweep. */
     private final Map<Long, Long> abandoned = new HashMap<>();
 
-    /** Counts an abandoned response, and returns whether those since the last sweep exceed the ceiling. */
-    boolean abandon(long client, long bytes) {
-        return abandoned.size() < MemoryBudget.MAX_REFUSED
-                && abandoned.merge(client, bytes, Long::sum) > MemoryBudget.CLIENT_CEILING_BYTES;
+    private final LongObjectMap<RequestPacer> pacers = new LongObjectHashMap<>();
+    private final Loop loop;
+
+    ClientShares(Loop loop) {
+        this.loop = loop;
     }
 
-    /** Measures the loop's connections, and passes the largest ones of each client that exceeds a limit to {@code evict}. */
-    void enforce(Loop loop, long nowNanos, Consumer<Sweepable> evict) {
+    /**
+     * Returns the pacer for the HTTP/1.1 requests and TCP sessions of a client. Use it for one request only, because an idle pacer is dropped.
+     * Connections that {@linkplain ClientAddresses#mayBeShared may bring many clients} are not paced.
+     */
+    public RequestPacer pacer(long client) {
+        RequestPacer pacer = pacers.get(client);
+        if (pacer == null) {
+            pacer = new RequestPacer(loop, client, false);
+            pacers.put(client, pacer);
+        }
+        return pacer;
+    }
+
+    /** Whether no later sweep has anything to undo. */
+    boolean isAtRest() {
+        return pacers.isEmpty() && loop.memory().budget().refused().isEmpty();
+    }
+
+    /** Counts an abandoned response, and has the client refused if those since the last sweep exceed the ceiling. */
+    void abandon(long client, long bytes) {
+        if (abandoned.size() < PenalizedClients.MAX_CLIENTS
+                && abandoned.merge(client, bytes, Long::sum) > MemoryBudget.CLIENT_CEILING_BYTES) {
+            loop.memory().budget().refused().add(client, loop.now());
+        }
+    }
+
+    /** Measures the loop's connections, and closes the largest ones of each client that exceeds a limit. */
+    void enforce(long nowNanos) {
         MemoryBudget budget = loop.memory().budget();
         abandoned.clear();
-        budget.forgetOldRefusals(nowNanos);
+        budget.refused().expire(nowNanos);
         Map<Long, Usage> remaining = new HashMap<>();
-        measure(loop, nowNanos).forEach((client, claims) -> {
+        measure(nowNanos).forEach((client, claims) -> {
             Usage here = sum(claims);
             Usage all = here.plus(elsewhere(budget, client));
-            boolean exceeds = all.ceilingBytes() > MemoryBudget.CLIENT_CEILING_BYTES;
-            if (exceeds) {
-                budget.refuse(client, nowNanos);
+            if (all.ceilingBytes() > MemoryBudget.CLIENT_CEILING_BYTES) {
+                budget.refused().add(client, nowNanos);
             }
-            // Also if another loop has found the excess, and has already closed its part of it.
-            boolean overCeiling = exceeds || budget.isRefused(client, nowNanos);
+            // This is also true if another loop has found the excess, and has already closed its part of it.
+            boolean overCeiling = budget.refused().contains(client);
             claims.sort(Comparator.comparingLong(claim -> claim.usage().bytes(overCeiling)));
             long bytes = here.bytes(overCeiling);
             // Each loop gives up the same fraction of what the client holds there.
             double allowed = (double) MemoryBudget.CLIENT_SHARE_BYTES * bytes / Math.max(1, all.bytes(overCeiling));
             while (bytes > allowed) {
                 Claim largest = claims.remove(claims.size() - 1);
-                evict.accept(largest.holder());
+                loop.memory().evictBeyondShare(largest.holder(), nowNanos);
                 bytes -= largest.usage().bytes(overCeiling);
             }
             remaining.put(client, sum(claims));
         });
         published = remaining;
+        pacers.values().forEach(pacer -> pacer.sweep(nowNanos));
+        pacers.values().removeIf(RequestPacer::isIdle);
     }
 
-    private static Map<Long, List<Claim>> measure(Loop loop, long nowNanos) {
+    private Map<Long, List<Claim>> measure(long nowNanos) {
         Map<Long, List<Claim>> claims = new HashMap<>();
         loop.forEachSweepable(holder -> {
             KernelBacklog backlog = KernelBacklog.measure(holder, nowNanos);

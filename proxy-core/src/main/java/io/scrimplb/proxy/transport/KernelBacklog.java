@@ -30,7 +30,7 @@ final class KernelBacklog {
      * What an application's own socket is assumed to hold while its response is not read. It cannot be measured, but it is ten times what the
      * proxy holds, and often on the same machine.
      */
-    private static final int APPLICATION_BYTES = 600 * 1024;
+    static final int APPLICATION_BYTES = 600 * 1024;
 
     /** With less in the proxy's receive queue, the application has nothing more to send. */
     private static final int FULL_QUEUE_BYTES = 32 * 1024;
@@ -194,7 +194,7 @@ final class KernelBacklog {
     }
 
     /** Estimates what an application holds of a response that is not read, beyond what the proxy's socket has received. */
-    static long heldByApplication(Channel endpoint, int receivedBytes) {
+    private static long heldByApplication(Channel endpoint, int receivedBytes) {
         return Math.max(0, Math.min(APPLICATION_BYTES, ReceiveWindow.expectedBytes(endpoint) - receivedBytes));
     }
 

@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -38,6 +37,15 @@ public final class MemoryBudget {
      */
     public static final long CLIENT_CEILING_BYTES = 2 * CLIENT_SHARE_BYTES;
 
+    /** The smallest {@linkplain #maxPausedBytes maximum} of one client. It is enough for 64 downloads that share a slow line. */
+    private static final long MIN_PAUSED_BYTES = 2 * CLIENT_CEILING_BYTES;
+
+    /** With a larger budget, the maximum of one client is the kernel's limit divided by this number. */
+    private static final int PAUSED_DIVISOR = 8;
+
+    /** A peer that may bring many clients has the maximum of so many. */
+    private static final int CLIENTS_OF_SHARED_PEER = 4;
+
     /** The JVM's limit for direct memory. */
     public static final long DIRECT_BYTES = PlatformDependent.maxDirectMemory();
 
@@ -46,12 +54,6 @@ public final class MemoryBudget {
 
     /** Bits of the hash that selects a counter in {@link #pacedRequests}. */
     private static final int COUNTER_BITS = 10;
-
-    /** How long a client is refused after it has exceeded the ceiling. Otherwise it could stall the next responses at once. */
-    private static final long REFUSAL_NANOS = TimeUnit.SECONDS.toNanos(5);
-
-    /** Clients that are refused at once. Further ones only lose their connections. */
-    static final int MAX_REFUSED = 1_024;
 
     private final long heapBytes;
     private final long bufferBytes;
@@ -63,8 +65,10 @@ public final class MemoryBudget {
             Stream.generate(AtomicInteger::new).limit(1 << COUNTER_BITS).toArray(AtomicInteger[]::new);
     private final long hashFactor = ThreadLocalRandom.current().nextLong() | 1;
 
-    /** When each refused client exceeded the ceiling, as {@link System#nanoTime()}. */
-    private final Map<Long, Long> refused = new ConcurrentHashMap<>();
+    private final PenalizedClients refused = new PenalizedClients();
+
+    /** What the {@link PausedTransfer}s of each client hold, on all loops. A client without any has no entry. */
+    private final Map<Long, Long> pausedBytes = new ConcurrentHashMap<>();
 
     private final int loops;
     private volatile long reservedHeapBytes;
@@ -154,7 +158,7 @@ public final class MemoryBudget {
      * The number of a {@linkplain ClientAddresses#clientKey client's} requests that may pin a response in the kernel, on all loops. The caller
      * keeps it up to date. The counters take a fixed amount of memory, so a client may by chance share one with another client.
      */
-    public AtomicInteger pacedRequests(long client) {
+    AtomicInteger pacedRequests(long client) {
         return pacedRequests[(int) (client * hashFactor >>> (Long.SIZE - COUNTER_BITS))];
     }
 
@@ -162,28 +166,39 @@ public final class MemoryBudget {
      * Whether the client of a connection has just exceeded {@link #CLIENT_CEILING_BYTES}. Its new requests and sessions must not reach an
      * application. A peer that may bring many clients is never refused, or one of them could lock out all. To be called on the connection's event loop.
      */
-    public boolean isRefused(@Nullable Channel client, long nowNanos) {
+    public boolean isRefused(@Nullable Channel client) {
         return !refused.isEmpty()
                 && client != null
                 && !ClientAddresses.mayBeShared(client)
-                && isRefused(ClientAddresses.clientKey(client), nowNanos);
+                && refused.contains(ClientAddresses.clientKey(client));
     }
 
-    boolean isRefused(long client, long nowNanos) {
-        Long sinceNanos = refused.get(client);
-        return sinceNanos != null && nowNanos - sinceNanos < REFUSAL_NANOS;
+    /** The clients that have just exceeded {@link #CLIENT_CEILING_BYTES}. */
+    PenalizedClients refused() {
+        return refused;
     }
 
-    void refuse(long client, long nowNanos) {
-        if (refused.size() < MAX_REFUSED) {
-            refused.put(client, nowNanos);
-        }
+    /**
+     * What the {@link PausedTransfer}s of a connection's client may hold at any moment, even if the client keeps reading.
+     * To be called on the connection's event loop.
+     */
+    long maxPausedBytes(Channel client) {
+        long bytes = Math.max(MIN_PAUSED_BYTES, kernelBytes / PAUSED_DIVISOR);
+        return ClientAddresses.mayBeShared(client) ? CLIENTS_OF_SHARED_PEER * bytes : bytes;
     }
 
-    void forgetOldRefusals(long nowNanos) {
-        if (!refused.isEmpty()) {
-            refused.values().removeIf(sinceNanos -> nowNanos - sinceNanos >= REFUSAL_NANOS);
-        }
+    /** What the {@link PausedTransfer}s of all clients are estimated to hold. */
+    public long pausedBytes() {
+        return pausedBytes.values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    /** Changes what the paused transfers of a client hold, and returns the new sum. */
+    long addPaused(long client, long bytes) {
+        Long sum = pausedBytes.compute(client, (key, before) -> {
+            long after = (before == null ? 0 : before) + bytes;
+            return after == 0 ? null : after;
+        });
+        return sum == null ? 0 : sum;
     }
 
     /** Returns what is used afterwards. */

@@ -7,8 +7,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.WriteBufferWaterMark;
 import io.scrimplb.proxy.transport.MemoryBudget.Area;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.ArrayDeque;
+import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -25,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * none can leak. There is an audit at each sweep, and whenever the charges exceed the budget. It evicts in the {@link EvictionOrder}.
  *
  * <p>The kernel's memory cannot be charged. It is measured at each sweep, which also keeps each client within its {@linkplain ClientShares
- * share}.
+ * share}. Between two sweeps, each {@link PausedTransfer} counts with an estimate.
  */
 public final class MemoryLedger {
     /**
@@ -48,24 +49,20 @@ public final class MemoryLedger {
 
     private static final WriteBufferWaterMark SCARCE_WATER_MARK = new WriteBufferWaterMark(512, 1024);
 
-    /** How long a client stays {@linkplain #isThrottled throttled} after it last lost a request. */
-    private static final long THROTTLE_NANOS = TimeUnit.SECONDS.toNanos(5);
-
-    /** Clients that a loop throttles at once. Beyond it, the one whose loss is oldest is let off. */
-    static final int MAX_THROTTLED = 1_024;
-
     private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final Logger log = LoggerFactory.getLogger(MemoryLedger.class);
 
     private final Loop loop;
     private final MemoryBudget budget;
     private final EvictionOrder order = new EvictionOrder();
-    private final ClientShares shares = new ClientShares();
+    private final ClientShares shares;
     private final ChannelHandler enforcer = new Enforcer();
     private final AtomicBoolean auditScheduled = new AtomicBoolean();
 
-    /** When each throttled client last lost a request, the oldest first. */
-    private final Map<Long, Long> throttled = new LinkedHashMap<>();
+    private final PenalizedClients throttled = new PenalizedClients();
+
+    /** See {@link #afterEvent}. */
+    private final Queue<Runnable> postponed = new ArrayDeque<>(0);
 
     /** What this loop has added to the budget, by area. */
     private final long[] booked = new long[Area.values().length];
@@ -88,6 +85,7 @@ public final class MemoryLedger {
     MemoryLedger(Loop loop, MemoryBudget budget) {
         this.loop = loop;
         this.budget = budget;
+        this.shares = new ClientShares(loop);
         planNextAudit();
     }
 
@@ -124,6 +122,7 @@ public final class MemoryLedger {
         if (auditing) {
             return;
         }
+        runPostponed();
         boolean due = TightAllocator.unpooledBytes() > maxAllocatedBytes || passedBytes > maxPassedBytes;
         if (chargedBytes > maxChargedBytes) {
             due |= book(Area.HEAP, chargedBytes) > budget.limit(Area.HEAP);
@@ -136,28 +135,26 @@ public final class MemoryLedger {
     }
 
     /**
+     * Runs an action as soon as connections can be closed safely: after the current read, or else at the end of the loop's turn. A task alone
+     * would come too late, because one turn can read from hundreds of sockets.
+     */
+    void afterEvent(Runnable action) {
+        postponed.add(action);
+        loop.executor().execute(this::runPostponed);
+    }
+
+    private void runPostponed() {
+        for (Runnable action = postponed.poll(); action != null; action = postponed.poll()) {
+            action.run();
+        }
+    }
+
+    /**
      * Whether a {@linkplain ClientAddresses#clientKey client} has just lost requests to the budget. It should not get much more for now, or
      * the loop would spend its time on requests that it then evicts.
      */
     public boolean isThrottled(long client) {
-        return !throttled.isEmpty() && throttled.containsKey(client);
-    }
-
-    /**
-     * A client has left a transfer unfinished. If the endpoint was waiting for it, the transfer counts for the ceiling, because a client could
-     * otherwise replace its stalled responses before a sweep sees them. A connection that has moved more than the endpoint holds is exempt, so
-     * that the end of a load test is not punished.
-     */
-    public void abandoned(Sweepable holder, Channel endpoint) {
-        Channel channel = holder.clientChannel();
-        if (channel == null || endpoint.config().isAutoRead() || ClientAddresses.isShared(channel)) {
-            return;
-        }
-        long client = ClientAddresses.clientKey(channel);
-        long bytes = KernelBacklog.heldByApplication(endpoint, 0);
-        if (bytes > holder.progressMark() && shares.abandon(client, bytes)) {
-            budget.refuse(client, loop.now());
-        }
+        return throttled.contains(client);
     }
 
     /** Any thread. */
@@ -176,7 +173,7 @@ public final class MemoryLedger {
 
     /** Whether no later audit has anything to undo. */
     boolean isAtRest() {
-        return !scarce && throttled.isEmpty();
+        return !scarce && throttled.isEmpty() && shares.isAtRest();
     }
 
     /** Whether many clients are slow, so that each further one should hold little. */
@@ -184,13 +181,13 @@ public final class MemoryLedger {
         return scarce;
     }
 
-    ClientShares shares() {
+    public ClientShares shares() {
         return shares;
     }
 
     /** Measures what the kernel holds, evicts connections of clients that exceed their share, and audits. */
     void sweep(long nowNanos) {
-        shares.enforce(loop, nowNanos, victim -> loop.guarded(victim, holder -> evictBeyondShare(holder, nowNanos)));
+        shares.enforce(nowNanos);
         audit(nowNanos);
     }
 
@@ -199,7 +196,7 @@ public final class MemoryLedger {
         auditing = true;
         audits++;
         try {
-            throttled.values().removeIf(lostNanos -> nowNanos - lostNanos > THROTTLE_NANOS);
+            throttled.expire(nowNanos);
             count();
             adaptToScarcity();
             if (budget.utilization() > OBSERVED_FROM) {
@@ -291,18 +288,10 @@ public final class MemoryLedger {
         count();
     }
 
-    private void throttle(long client, long nowNanos) {
-        throttled.remove(client);
-        throttled.put(client, nowNanos);
-        if (throttled.size() > MAX_THROTTLED) {
-            throttled.remove(throttled.keySet().iterator().next());
-        }
-    }
-
     private void evict(Sweepable holder, Area area, long nowNanos) {
         Channel channel = holder.clientChannel();
         if (holder.isBusy() && booked[area.ordinal()] > budget.share(area)) {
-            throttle(ClientAddresses.clientKey(channel), nowNanos);
+            throttled.add(ClientAddresses.clientKey(channel), nowNanos);
         }
         if (channel != null && mayLog(nowNanos)) {
             log.warn(
@@ -313,19 +302,27 @@ public final class MemoryLedger {
         close(holder);
     }
 
-    private void evictBeyondShare(Sweepable holder, long nowNanos) {
+    /** Closes a connection because its client exceeds one of its own limits. To be called only while no exchange is being processed. */
+    void evictBeyondShare(Sweepable holder, long nowNanos) {
         Channel channel = holder.clientChannel();
         if (channel == null || holder.sweepIndex() == Sweepable.NOT_SWEPT) {
             return;
         }
-        throttle(ClientAddresses.clientKey(channel), nowNanos);
+        throttled.add(ClientAddresses.clientKey(channel), nowNanos);
         if (mayLog(nowNanos)) {
             log.warn(
-                    "{} has too many stalled transfers: closing some of its connections."
+                    "{} has too many transfers that wait for it: closing some of its connections."
                             + " If it is a proxy for many clients, add it to trusted-proxies",
                     ClientAddresses.of(channel).clientText());
         }
-        close(holder);
+        discardOnClose(holder);
+        loop.guarded(holder, this::close);
+    }
+
+    /** After an ordinary close, the kernel would keep the unsent data of the sockets. */
+    private static void discardOnClose(Sweepable holder) {
+        LingeringClose.discardOnClose(Objects.requireNonNull(holder.clientChannel()));
+        holder.forEachEndpoint(LingeringClose::discardOnClose);
     }
 
     private boolean mayLog(long nowNanos) {
@@ -339,9 +336,8 @@ public final class MemoryLedger {
     private void close(Sweepable holder) {
         Channel channel = holder.clientChannel();
         KernelBacklog backlog = KernelBacklog.of(channel);
-        if (channel != null && backlog != null && backlog.stuckBytes() + backlog.ceilingBytes() > 0) {
-            LingeringClose.discardOnClose(channel);
-            holder.forEachEndpoint(LingeringClose::discardOnClose);
+        if (backlog != null && backlog.stuckBytes() > 0) {
+            discardOnClose(holder);
         }
         budget.countEviction();
         holder.evict();
@@ -378,6 +374,13 @@ public final class MemoryLedger {
             }
             ctx.fireChannelRead(message);
             enforce();
+        }
+
+        /** Short pieces of a response are sent only now, so this is where their transfer may pause. */
+        @Override
+        public void channelReadComplete(ChannelHandlerContext ctx) {
+            ctx.fireChannelReadComplete();
+            runPostponed();
         }
     }
 }

@@ -71,8 +71,13 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
     void resume() {
         SplicedDirection direction = spliced;
         if (!relay.ended() && peer.isWritable() && (direction == null || !direction.waiting())) {
-            self.config().setAutoRead(true);
+            setReading(true);
         }
+    }
+
+    void setReading(boolean on) {
+        self.config().setAutoRead(on);
+        relay.readingChanged(this, on);
     }
 
     void sweep() {
@@ -112,7 +117,7 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
         peer.write(loop.unshared(bytes), peer.voidPromise());
         unflushed = true;
         if (!peer.isWritable()) {
-            self.config().setAutoRead(false);
+            setReading(false);
         }
     }
 

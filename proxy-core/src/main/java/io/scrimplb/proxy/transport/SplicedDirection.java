@@ -109,7 +109,7 @@ final class SplicedDirection {
 
     private void await() {
         waiting = true;
-        source.config().setAutoRead(false);
+        owner.setReading(false);
         target.writeAndFlush(new Region()).addListener(written -> {
             waiting = false;
             if (stopped) {

@@ -19,6 +19,7 @@ import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Data that is stuck in socket buffers counts for the memory budget, and each client may cause only its share of that. */
 class KernelMemoryTest {
@@ -232,6 +234,26 @@ class KernelMemoryTest {
         together = new CountDownLatch(100);
 
         readData(withWindow(100, 100, 5), 100 * 5);
+    }
+
+    /** This is more than the two loops start at once for one address. */
+    @ParameterizedTest(name = "by TCP: {0}")
+    @ValueSource(booleans = {false, true})
+    void eightyLongPollsOnSeparateConnectionsAreUnderWayAtOnce(boolean raw) throws IOException {
+        proxy.start(raw ? SpecBuilder.tcpTo(endpoint.address()) : SpecBuilder.webTo(endpoint.address()));
+        InetSocketAddress listener = raw ? proxy.address("raw") : proxy.web();
+        together = new CountDownLatch(80);
+        List<RawClient> polls = new ArrayList<>();
+
+        for (int i = 0; i < 80; i++) {
+            Socket socket =
+                    new Socket(listener.getAddress(), listener.getPort(), InetAddress.getByName("127.0.0.2"), 0);
+            polls.add(proxy.with(RawClient.over(socket)).head("GET /5 HTTP/1.1", "Host: a.test"));
+        }
+
+        for (RawClient poll : polls) {
+            assertThat(poll.response().status()).isEqualTo(200);
+        }
     }
 
     /** The application answers the last requests only when it has them all. On a connection that is still paced, that takes 1.5 seconds. */
@@ -459,6 +481,23 @@ class KernelMemoryTest {
 
         assertThat(budget().evicted()).isZero();
         readData(browser, (images - 3L) * size);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"HTTP/1.1", "HTTP/2", "WebSocket over HTTP/2", "TCP"})
+    void aPausedTransferCountsForItsClient(String protocol) throws IOException {
+        boolean raw = protocol.equals("TCP");
+        proxy.start(raw ? SpecBuilder.tcpTo(endpoint.address()) : SpecBuilder.webTo(endpoint.address()));
+
+        switch (protocol) {
+            case "HTTP/2" -> withoutWindow(1);
+            case "WebSocket over HTTP/2" -> openWebSocket(withoutWindow(0));
+            default ->
+                proxy.with(RawClient.connect(raw ? proxy.address("raw") : proxy.web(), SMALL_BUFFER))
+                        .head("GET /" + LARGE + " HTTP/1.1", "Host: a.test");
+        }
+
+        await().until(() -> budget().pausedBytes() == 768 * 1024);
     }
 
     /** The downloads have been fast, so their buffers have grown. */

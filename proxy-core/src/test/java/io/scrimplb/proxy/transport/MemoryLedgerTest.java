@@ -164,7 +164,7 @@ final class MemoryLedgerTest {
 
     @Test
     void theNumberOfThrottledClientsIsLimited() {
-        List<Holder> crowd = IntStream.range(0, 2 * MemoryLedger.MAX_THROTTLED)
+        List<Holder> crowd = IntStream.range(0, 2 * PenalizedClients.MAX_CLIENTS)
                 .mapToObj(i -> new Holder("10.0." + i / 256 + "." + i % 256, Area.HEAP, 100))
                 .toList();
 
@@ -172,7 +172,7 @@ final class MemoryLedgerTest {
 
         assertThat(crowd)
                 .filteredOn(holder -> loop.memory().isThrottled(ClientAddresses.clientKey(holder.channel)))
-                .hasSize(MemoryLedger.MAX_THROTTLED);
+                .hasSize(PenalizedClients.MAX_CLIENTS);
     }
 
     @ParameterizedTest

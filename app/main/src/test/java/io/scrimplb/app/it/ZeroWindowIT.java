@@ -39,14 +39,19 @@ class ZeroWindowIT {
     private static final long MAX_KERNEL_BYTES = 16_000_000;
     private static final long CEILING_BYTES = 32_000_000;
 
-    /** The ceiling is enforced within two sweeps. The rest is for a busy machine, on which the attack itself takes a while. */
-    private static final long MAX_EXCESS_NANOS = TimeUnit.SECONDS.toNanos(3);
+    /** The ceiling is enforced within two sweeps. */
+    private static final long MAX_EXCESS_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
+
+    /** One client may have 64 paused transfers. With the attacker and the application on loopback, each holds up to 1.3 MB. */
+    private static final long MAX_PEAK_BYTES = 100_000_000;
 
     /** Long enough for an attack to be repeated after the client's refusal has ended. */
     private static final long REPEATED_NANOS = TimeUnit.SECONDS.toNanos(8);
 
     private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final int LARGE = 40 << 20;
+    private static final int SLOW_READ_BYTES = 32 * 1024;
+    private static final byte[] LARGE_REQUEST = "GET /large HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(US_ASCII);
 
     /** The sockets are measured from the start, until the attack has lasted this long and the other client has made so many requests. */
     private static final long ATTACK_NANOS = TimeUnit.SECONDS.toNanos(4);
@@ -125,8 +130,7 @@ class ZeroWindowIT {
         long belowNanos = begin;
         long excessNanos = 0;
         while (System.nanoTime() - begin < REPEATED_NANOS) {
-            long bytes = queuedBytes(
-                    "sport = :%d or sport = :%d or sport = :%d or dport = :%3$d".formatted(port, tcpPort, originPort));
+            long bytes = queuedBytes();
             samples.add(bytes);
             long now = System.nanoTime();
             belowNanos = bytes < CEILING_BYTES ? now : belowNanos;
@@ -143,9 +147,58 @@ class ZeroWindowIT {
                 "peak %d MB, median %d MB, above the ceiling for up to %d ms, %d of %d other requests served"
                         .formatted(peak / 1_000_000, median / 1_000_000, excessNanos / 1_000_000, served, asked));
         assertThat(peak).as("the attack has reached the application").isGreaterThan(MAX_KERNEL_BYTES / 4);
+        assertThat(peak).isLessThan(MAX_PEAK_BYTES);
         assertThat(median).isLessThan(CEILING_BYTES);
         assertThat(excessNanos).isLessThan(MAX_EXCESS_NANOS);
         assertThat(served).isGreaterThanOrEqualTo(asked - asked / 100);
+    }
+
+    /** To the load balancer this looks like many downloads on a slow line, so only the client's maximum applies. */
+    @ParameterizedTest(name = "by TCP: {0}, after {1} bytes at full speed")
+    @CsvSource({"false,0", "true,0", "false,1000000", "true,1000000"})
+    void aClientThatKeepsReadingSlowlyStaysBelowItsMaximum(boolean raw, int fastBytes) throws Exception {
+        start(256);
+        ScheduledExecutorService attacker = Executors.newSingleThreadScheduledExecutor();
+        rig.closing((AutoCloseable) attacker::shutdownNow);
+        Future<?> attacking = attacker.scheduleWithFixedDelay(
+                () -> addSlowReaders(raw ? tcpPort : port, fastBytes), 0, 100, TimeUnit.MILLISECONDS);
+
+        long peak = 0;
+        for (long begin = System.nanoTime(); System.nanoTime() - begin < ATTACK_NANOS; ) {
+            peak = Math.max(peak, queuedBytes());
+            ask();
+        }
+
+        assertThat(attacking).isNotDone();
+        Figures.tell(
+                "slow readers",
+                "peak %d MB, %d of %d other requests served".formatted(peak / 1_000_000, served, asked));
+        assertThat(peak).isBetween(MAX_KERNEL_BYTES, MAX_PEAK_BYTES);
+        assertThat(served).isGreaterThanOrEqualTo(asked - asked / 100);
+    }
+
+    /** Reads a little from each connection, and opens ten more. */
+    private void addSlowReaders(int to, int fastBytes) {
+        sockets.removeIf(socket -> !skips(socket, SLOW_READ_BYTES));
+        try {
+            for (int i = 0; i < 10; i++) {
+                Socket socket = connect(to);
+                socket.setReceiveBufferSize(SLOW_READ_BYTES * 2);
+                socket.getOutputStream().write(LARGE_REQUEST);
+                skips(socket, fastBytes);
+            }
+        } catch (IOException refused) {
+            // The load balancer need not wait for the end of the attack.
+        }
+    }
+
+    private static boolean skips(Socket socket, int bytes) {
+        try {
+            socket.getInputStream().skipNBytes(bytes);
+            return true;
+        } catch (IOException closed) {
+            return false;
+        }
     }
 
     private void launch(Attack attack) {
@@ -176,7 +229,7 @@ class ZeroWindowIT {
 
     private void stallConnections(int to, int connections) throws IOException {
         for (int i = 0; i < connections; i++) {
-            connect(to).getOutputStream().write("GET /large HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(US_ASCII));
+            connect(to).getOutputStream().write(LARGE_REQUEST);
         }
     }
 
@@ -260,6 +313,12 @@ class ZeroWindowIT {
         } catch (IOException e) {
             Figures.tell("a failed request", e.toString());
         }
+    }
+
+    /** The memory in the sockets of the load balancer and of the application. */
+    private long queuedBytes() throws IOException, InterruptedException {
+        return queuedBytes(
+                "sport = :%d or sport = :%d or sport = :%d or dport = :%3$d".formatted(port, tcpPort, originPort));
     }
 
     private static long queuedBytes(String filter) throws IOException, InterruptedException {

@@ -1,29 +1,32 @@
-package io.scrimplb.proxy.exchange;
+package io.scrimplb.proxy.transport;
 
 import io.netty.channel.Channel;
-import io.scrimplb.proxy.transport.ClientAddresses;
-import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.MemoryBudget;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds back the requests of an HTTP/2 or HTTP/3 connection while its client does not take the responses that it already has. Each such
- * response pins about 0.6 MB, mostly in the application's socket, and one packet can ask for a hundred of them.
+ * Holds back the requests of a client that does not take the responses that it already has, or that starts very many at once. Each response
+ * that is not read pins up to a megabyte, mostly in the application's socket, and one packet can ask for a hundred of them.
  *
- * <p>Each client has a counter for all its connections, and new requests wait while it is at {@link #SHARE}. A request is counted while its
- * response waits for the client. It is also counted for a moment after its start, when the size of the response is still unknown. After
- * that moment, long polls and quiet streams are not counted, but a connection starts only {@link #BURST} of them at a time.
+ * <p>Each client has a counter for all its connections, and new requests wait while it is at {@link #SHARE}. A request is counted for a moment
+ * after its start, when the size of the response is still unknown. After that moment, long polls and quiet streams are not counted, but a
+ * pacer starts only {@link #BURST} of them at a time.
  *
- * <p>A connection that takes many responses without delay, as a load test does, may have more and more requests beyond these limits. The
- * pacer only keeps honest clients below {@link MemoryBudget#CLIENT_CEILING_BYTES}. That limit is enforced elsewhere, for all protocols.
+ * <p>An HTTP/2 or HTTP/3 connection has {@linkplain #of a pacer of its own}, which also counts a request while its response waits for the client.
+ * All HTTP/1.1 connections and TCP sessions of a client on one event loop have {@linkplain ClientShares#pacer one in common}. That pacer does
+ * not count waiting responses, because a client that opens a further connection expects it to be served alongside its downloads.
  *
- * <p>Runs on the connection's event loop. Times are {@link System#nanoTime()}.
+ * <p>A client that takes many responses without delay, as a load test does, may have more and more requests beyond these limits. The
+ * pacer only keeps honest clients within their limits, and gives the proxy time to notice other ones. {@link ClientShares} and {@link
+ * PausedTransfer} enforce the limits.
+ *
+ * <p>Runs on one event loop. Times are {@link System#nanoTime()}.
  */
 public final class RequestPacer {
     /** The limit for the counter of a client. Several users may share an address, so a writable connection may always have one request. */
@@ -56,7 +59,7 @@ public final class RequestPacer {
     /** How long after the start of a request such parts matter. A client that has taken them for so long reads a stream, such as a camera's. */
     private static final long YOUNG_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Unfinished requests that a connection may have started within {@link #BURST_NANOS}. If all of them stall, they stay below the ceiling. */
+    /** Unfinished requests that a pacer may have started within {@link #BURST_NANOS}. If all of them stall, they stay below the ceiling. */
     private static final int BURST = 30;
 
     /** Most applications begin their response within this time. */
@@ -67,31 +70,38 @@ public final class RequestPacer {
 
     private final Loop loop;
     private final AtomicInteger ofClient;
+    private final boolean countsWaitingResponses;
     private final List<Ticket> counted = new ArrayList<>();
     private final ArrayDeque<Ticket> queue = new ArrayDeque<>(0);
 
     /** The requests that count for {@link #BURST}, the oldest first. */
     private final ArrayDeque<Ticket> recent = new ArrayDeque<>(0);
 
-    /** Responses that were completed since one last had to wait. Fades while the connection starts no requests. */
+    /** Responses that were completed since one last had to wait. Fades while no requests start. */
     private long promptResponses;
 
     private long movedNanos;
     private boolean timerSet;
 
-    private RequestPacer(Loop loop, AtomicInteger ofClient) {
+    RequestPacer(Loop loop, long client, boolean countsWaitingResponses) {
         this.loop = loop;
-        this.ofClient = ofClient;
+        this.ofClient = loop.memory().budget().pacedRequests(client);
+        this.countsWaitingResponses = countsWaitingResponses;
     }
 
-    /** Returns the pacer for a client's connection, or null if its peer brings many clients, as a trusted proxy does. */
+    /** Creates the pacer for an HTTP/2 or HTTP/3 connection. Returns null if its peer brings many clients, as a trusted proxy does. */
     public static @Nullable RequestPacer of(Loop loop, Channel connection) {
         return ClientAddresses.isShared(connection)
                 ? null
-                : new RequestPacer(loop, loop.memory().budget().pacedRequests(ClientAddresses.clientKey(connection)));
+                : new RequestPacer(loop, ClientAddresses.clientKey(connection), true);
     }
 
-    /** To be called at each sweep of the connection. It also finds the room that the client's other connections have made. */
+    /** Whether a new pacer would behave like this one. */
+    boolean isIdle() {
+        return queue.isEmpty() && recent.isEmpty() && counted.isEmpty() && promptResponses == 0;
+    }
+
+    /** To be called at each sweep. It also finds the room that the client's other connections have made. */
     public void sweep(long nowNanos) {
         if (recent.isEmpty()) {
             promptResponses /= 2;
@@ -103,17 +113,19 @@ public final class RequestPacer {
         expire(nowNanos);
         while (!queue.isEmpty()) {
             Ticket next = queue.element();
-            int atStandstill = next.takesData() ? SHARE_AT_STANDSTILL : SHARE_WITH_RESERVE;
+            int atStandstill = next.takesData.getAsBoolean() ? SHARE_AT_STANDSTILL : SHARE_WITH_RESERVE;
             if (!tryStart(next, nowNanos - movedNanos > STANDSTILL_NANOS ? atStandstill : SHARE)) {
                 setTimer();
                 return;
             }
-            queue.remove().resume();
+            queue.remove();
+            next.queued = false;
+            next.start.run();
         }
     }
 
     private boolean tryStart(Ticket ticket, int limit) {
-        boolean takesData = ticket.takesData();
+        boolean takesData = ticket.takesData.getAsBoolean();
         boolean earned = takesData && recent.size() < promptResponses / RESPONSES_PER_REQUEST;
         if (!earned) {
             boolean hasRoom = (takesData && counted.isEmpty()) || ofClient.get() < limit;
@@ -175,14 +187,12 @@ public final class RequestPacer {
         startQueued(loop.tick());
     }
 
-    /** The state of one request. It belongs to an exchange, and is used again with it. Without a pacer, its methods do nothing. */
-    static final class Ticket {
+    /** The state of one request or TCP session. It can be used again after its {@link #end}. Without a pacer, its methods do nothing. */
+    public static final class Ticket {
+        private final BooleanSupplier takesData;
+        private final Runnable start;
         private @Nullable RequestPacer pacer;
-        private @Nullable ClientStream client;
-
-        /** Set while the request is in the queue. */
-        private @Nullable HeldRequest held;
-
+        private boolean queued;
         private boolean counts;
 
         /** Whether the response waits for the client now. If not, the request counts only until {@link #untilNanos}. */
@@ -192,60 +202,59 @@ public final class RequestPacer {
         private long startNanos;
         private long untilNanos;
 
+        /**
+         * @param takesData tells whether the client could take a response now
+         * @param start starts a request that was {@linkplain #enqueue queued}. It is called while other requests are being processed, so it
+         *     must only schedule a task
+         */
+        public Ticket(BooleanSupplier takesData, Runnable start) {
+            this.takesData = takesData;
+            this.start = start;
+        }
+
         /** Returns whether a new request may start now. If not, the caller has to {@link #enqueue} it. */
-        boolean begin(ClientStream from) {
-            RequestPacer pacing = from.pacer();
+        public boolean begin(@Nullable RequestPacer pacing) {
             if (pacing == null) {
                 return true;
             }
             pacer = pacing;
-            client = from;
             waits = false;
             hasWaited = false;
             pacing.startQueued(pacing.loop.now());
             return pacing.tryStart(this, pacing.hasNewRequest() ? SHARE : SHARE_WITH_RESERVE);
         }
 
-        void enqueue(HeldRequest request) {
+        public void enqueue() {
             RequestPacer pacing = Objects.requireNonNull(pacer);
-            held = request;
+            queued = true;
             pacing.queue.add(this);
             pacing.setTimer();
         }
 
-        boolean isQueued() {
-            return held != null;
-        }
-
-        private boolean takesData() {
-            return Objects.requireNonNull(client).isWritable();
-        }
-
-        private void resume() {
-            Objects.requireNonNull(held).resume(passing -> null);
-            held = null;
+        public boolean isQueued() {
+            return queued;
         }
 
         /** The client takes no more, so the rest of the response stays in the socket to the endpoint. */
-        void responseWaits() {
+        public void responseWaits() {
             if (pacer != null) {
-                waits = true;
+                waits = pacer.countsWaitingResponses;
                 hasWaited = true;
                 pacer.promptResponses = 0;
-                if (!counts) {
+                if (waits && !counts) {
                     pacer.count(this);
                 }
             }
         }
 
         /** A part of the response's body has arrived from the endpoint. */
-        void received(int bytes) {
+        public void received(int bytes) {
             if (pacer != null && bytes >= BULK_BYTES && pacer.loop.now() - startNanos < YOUNG_NANOS) {
                 untilNanos = pacer.loop.now() + BULK_NANOS;
             }
         }
 
-        void responseMoves() {
+        public void responseMoves() {
             if (pacer != null && waits) {
                 waits = false;
                 pacer.movedNanos = pacer.loop.now();
@@ -254,15 +263,14 @@ public final class RequestPacer {
         }
 
         /** @param answered whether the response is complete */
-        void end(boolean answered) {
+        public void end(boolean answered) {
             RequestPacer pacing = pacer;
             if (pacing == null) {
                 return;
             }
             pacer = null;
-            client = null;
-            if (held != null) {
-                held = null;
+            if (queued) {
+                queued = false;
                 pacing.queue.remove(this);
             }
             if (counts) {
