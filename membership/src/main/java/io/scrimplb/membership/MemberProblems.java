@@ -10,8 +10,9 @@ import java.util.stream.Collectors;
  *
  * @param problems the complete list
  * @param targets the directories and sockets that the member serves itself, by their ports
+ * @param engineOutage whether the member's container engine does not answer, so that some of its containers may be unknown
  */
-public record MemberProblems(List<Entry> problems, Map<Integer, String> targets) {
+public record MemberProblems(List<Entry> problems, Map<Integer, String> targets, boolean engineOutage) {
     public static final int MAX_PROBLEMS = 20;
     public static final int MAX_TARGETS = 32;
     public static final int MAX_MESSAGE_CHARS = 600;
@@ -19,7 +20,7 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets)
     /** For all other texts. */
     public static final int MAX_NAME_CHARS = 200;
 
-    public static final MemberProblems NONE = new MemberProblems(List.of(), Map.of());
+    public static final MemberProblems NONE = new MemberProblems(List.of(), Map.of(), false);
 
     /**
      * One problem.

@@ -34,7 +34,7 @@ final class ApplicationJson {
 
     private static final int DEFAULT_WEIGHT = 100;
 
-    /** An application is invalid. It is left out, and the others are used. */
+    /** Thrown for an invalid application. That application is skipped, and the rest of the announcement is used. */
     static final class InvalidApplication extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -74,11 +74,13 @@ final class ApplicationJson {
         return application;
     }
 
-    /** Words an error of the binding like those of the {@link ApplicationRules}. */
+    /** Describes a binding error in the same style as the messages of {@link ApplicationRules}. */
     private static String describe(JsonBindingException error) {
-        return error.reason().equals("is missing")
-                ? "it has no " + error.field()
-                : error.field() + " " + error.reason().replace("must be", "is not");
+        return switch (error.kind()) {
+            case MISSING -> "it has no " + error.field();
+            case WRONG_TYPE -> error.field() + " is not " + error.detail();
+            case INVALID -> error.field() + " " + error.detail();
+        };
     }
 
     /** Identifies an invalid application in a message. */
@@ -107,7 +109,7 @@ final class ApplicationJson {
         throw new InvalidApplication("proxy-protocol '" + ApplicationRules.printable(label) + "' is not known");
     }
 
-    /** A state that only a later version knows is treated as doubted. */
+    /** Returns {@code DOUBTED} for an unknown label, which a later version of the program may send. */
     private static Branch.State branchState(String label) {
         for (Branch.State state : Branch.State.values()) {
             if (state.label().equals(label)) {

@@ -223,7 +223,8 @@ public final class WireCodec {
     /** The {@link MemberProblems}. Lists that are too long are refused here, whereas that record would cut them. */
     private record Problems(
             @JsonProperty(required = true) List<MemberProblems.Entry> problems,
-            @JsonProperty(required = true) List<Target> targets) {
+            @JsonProperty(required = true) List<Target> targets,
+            boolean engineOutage) {
         record Target(int port, String target) {}
 
         Problems {
@@ -237,7 +238,7 @@ public final class WireCodec {
             for (Map.Entry<Integer, String> target : report.targets().entrySet()) {
                 targets.add(new Target(target.getKey(), target.getValue()));
             }
-            return new Problems(report.problems(), targets);
+            return new Problems(report.problems(), targets, report.engineOutage());
         }
 
         WireMessage toMessage() {
@@ -245,7 +246,7 @@ public final class WireCodec {
             for (Target target : targets) {
                 byPort.put(target.port(), target.target());
             }
-            return new WireMessage.OwnProblems(new MemberProblems(problems, byPort));
+            return new WireMessage.OwnProblems(new MemberProblems(problems, byPort, engineOutage));
         }
     }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 final class ProblemScheduleTest {
     private final ProblemSchedule schedule = new ProblemSchedule();
     private final MemberProblems one = new MemberProblems(
-            List.of(new MemberProblems.Entry("docker", "", "", true, "is broken")), Map.of(41_234, "/srv/www"));
+            List.of(new MemberProblems.Entry("docker", "", "", true, "is broken")), Map.of(41_234, "/srv/www"), false);
 
     private long sentInAnHour(long from) {
         return LongStream.range(0, 3_600)
@@ -46,7 +46,7 @@ final class ProblemScheduleTest {
         var message = new WireMessage.OwnProblems(new MemberProblems(
                 Collections.nCopies(
                         100, new MemberProblems.Entry("application", "a".repeat(64), "b".repeat(64), true, text)),
-                IntStream.range(0, 100).boxed().collect(Collectors.toMap(port -> port, port -> "c".repeat(5_000)))));
+                IntStream.range(0, 100).boxed().collect(Collectors.toMap(port -> port, port -> "c".repeat(5_000))), true));
         byte[] bytes = codec.encode(message);
         String entry = "{\"kind\":\"\",\"name\":\"\",\"endpoint\":\"\",\"message\":\"\"}";
         byte[] tooMany = ("{\"v\":1,\"type\":\"problems\",\"targets\":[],\"problems\":[" + entry

@@ -136,7 +136,7 @@ public final class JsonBinding {
         try {
             return fromTree(TREES.readTree(json), type);
         } catch (IOException e) {
-            throw new JsonBindingException("", "is not valid JSON", e);
+            throw JsonBindingException.invalid("is not valid JSON", e);
         }
     }
 
@@ -218,7 +218,9 @@ public final class JsonBinding {
         } else if (declared == Optional.class) {
             return json.isNull() ? Optional.empty() : Optional.of(read(json, argument(type, 0)));
         } else if (JsonNode.class.isAssignableFrom(declared)) {
-            require(declared.isInstance(json), "has the wrong type");
+            if (!declared.isInstance(json)) {
+throw JsonBindingException.invalid("has the wrong type", null);
+}
             return json;
         } else if (Collection.class.isAssignableFrom(declared)) {
             return readCollection(json, type, false);
@@ -229,7 +231,7 @@ public final class JsonBinding {
         } else if (declared.isInterface() && declared.isSealed()) {
             Class<?> record = permittedRecord(declared, json.path(TYPE_FIELD).asText());
             if (record == null) {
-                throw new JsonBindingException(TYPE_FIELD, "is missing or not known", null);
+                throw JsonBindingException.invalid("is missing or not known", null).withParent(TYPE_FIELD);
             }
             return readRecord(json, record);
         }
@@ -237,7 +239,7 @@ public final class JsonBinding {
     }
 
     private Collection<Object> readCollection(JsonNode json, Type type, boolean skipInvalid) {
-        require(json.isArray(), "must be a list");
+        requireType(json.isArray(), "a list");
         List<Object> elements = new ArrayList<>(json.size());
         for (JsonNode element : json) {
             try {
@@ -258,7 +260,7 @@ public final class JsonBinding {
     }
 
     private Map<Object, Object> readMap(JsonNode json, Type type) {
-        require(json.isObject(), "must be an object");
+        requireType(json.isObject(), "an object");
         Map<Object, Object> map = new LinkedHashMap<>();
         for (Map.Entry<String, JsonNode> field : json.properties()) {
             try {
@@ -266,7 +268,7 @@ public final class JsonBinding {
                         read(NODES.textNode(field.getKey()), argument(type, 0)),
                         read(field.getValue(), argument(type, 1)));
             } catch (JsonBindingException e) {
-                // The key is text from the document, so its position stands for it.
+                // The error names the position of the entry, because its key is untrusted text from the document.
                 throw e.withParent("[" + map.size() + "]");
             }
         }
@@ -276,7 +278,7 @@ public final class JsonBinding {
     }
 
     private Object readRecord(JsonNode json, Class<?> type) {
-        require(json.isObject(), "must be an object");
+        requireType(json.isObject(), "an object");
         Shape shape = SHAPES.get(type);
         List<@Nullable Object> values = new ArrayList<>();
         for (Property property : shape.properties()) {
@@ -304,7 +306,7 @@ public final class JsonBinding {
                         : read(json, property.type());
             }
             JsonProperty declared = property.field().getAnnotation(JsonProperty.class);
-            require(declared == null || !declared.required(), "is missing");
+            requireOptional(declared == null || !declared.required());
             return property.nullable() ? null : read(property.whenAbsent(), property.type());
         } catch (JsonBindingException e) {
             throw e.withParent(property.name());
@@ -313,19 +315,19 @@ public final class JsonBinding {
 
     private static Object readScalar(JsonNode json, Class<?> type) {
         if (type == String.class) {
-            require(json.isTextual(), "must be a string");
+            requireType(json.isTextual(), "a string");
             return json.textValue();
         } else if (type == boolean.class || type == Boolean.class) {
-            require(json.isBoolean(), "must be true or false");
+            requireType(json.isBoolean(), "true or false");
             return json.booleanValue();
         } else if (type == int.class || type == Integer.class) {
-            require(json.isIntegralNumber() && json.canConvertToInt(), "must be a whole number in range");
+            requireType(json.isIntegralNumber() && json.canConvertToInt(), "a whole number in range");
             return json.intValue();
         } else if (type == long.class || type == Long.class) {
-            require(json.isIntegralNumber() && json.canConvertToLong(), "must be a whole number in range");
+            requireType(json.isIntegralNumber() && json.canConvertToLong(), "a whole number in range");
             return json.longValue();
         } else if (type == double.class || type == Double.class) {
-            require(json.isNumber() && Double.isFinite(json.doubleValue()), "must be a number");
+            requireType(json.isNumber() && Double.isFinite(json.doubleValue()), "a number");
             return json.doubleValue();
         } else if (type == Duration.class) {
             return Duration.ofMillis((Long) readScalar(json, long.class));
@@ -336,7 +338,7 @@ public final class JsonBinding {
                         ? Instant.parse(text)
                         : Base64.getDecoder().decode(text);
             } catch (DateTimeException | IllegalArgumentException e) {
-                throw new JsonBindingException("", "is not valid", e);
+                throw JsonBindingException.invalid("is not valid", e);
             }
         } else if (type.isEnum()) {
             for (Object value : type.getEnumConstants()) {
@@ -345,7 +347,7 @@ public final class JsonBinding {
                     return constant;
                 }
             }
-            throw new JsonBindingException("", "is not a known value", null);
+            throw JsonBindingException.invalid("is not a known value", null);
         }
         throw new IllegalStateException("no JSON form for " + type);
     }
@@ -363,14 +365,20 @@ public final class JsonBinding {
         return null;
     }
 
-    private static void require(boolean condition, String reason) {
-        if (!condition) {
-            throw new JsonBindingException("", reason, null);
+    private static void requireType(boolean matches, String expected) {
+        if (!matches) {
+            throw JsonBindingException.wrongType(expected);
+        }
+    }
+
+    private static void requireOptional(boolean mayBeAbsent) {
+        if (!mayBeAbsent) {
+            throw JsonBindingException.missing();
         }
     }
 
     private static JsonBindingException refusal(Throwable cause) {
-        return new JsonBindingException("", Objects.requireNonNullElse(cause.getMessage(), "is not valid"), cause);
+        return JsonBindingException.invalid(Objects.requireNonNullElse(cause.getMessage(), "is not valid"), cause);
     }
 
     private static Class<?> rawClass(Type type) {
@@ -405,7 +413,7 @@ public final class JsonBinding {
             try {
                 return reader.apply(form.cast(value));
             } catch (RuntimeException e) {
-                throw new JsonBindingException("", "is not valid", e);
+                throw JsonBindingException.invalid("is not valid", e);
             }
         }
     }
@@ -495,7 +503,7 @@ public final class JsonBinding {
             } else if (Map.class.isAssignableFrom(declared)) {
                 return NODES.objectNode();
             }
-            require(inclusion == JsonInclude.Include.NON_DEFAULT, "is missing");
+            requireOptional(inclusion == JsonInclude.Include.NON_DEFAULT);
             return declared == String.class ? NODES.textNode("") : NODES.numberNode(0);
         }
     }

@@ -9,13 +9,45 @@ import org.jspecify.annotations.Nullable;
 public final class JsonBindingException extends IllegalArgumentException {
     private static final long serialVersionUID = 1;
 
-    private final String field;
-    private final String reason;
+    /** The ways in which a value can be wrong. */
+    public enum Kind {
+        /** A required field is absent or null. */
+        MISSING,
+        /** The value has another JSON type than the field needs, or is a number out of range. */
+        WRONG_TYPE,
+        /** The value was refused for another reason, for example by a record's constructor. */
+        INVALID
+    }
 
-    JsonBindingException(String field, String reason, @Nullable Throwable cause) {
-        super(field.isEmpty() ? reason : field + ": " + reason, cause);
+    private final String field;
+    private final Kind kind;
+    private final String detail;
+
+    private JsonBindingException(String field, Kind kind, String detail, @Nullable Throwable cause) {
+        super((field.isEmpty() ? "" : field + ": ") + describe(kind, detail), cause);
         this.field = field;
-        this.reason = reason;
+        this.kind = kind;
+        this.detail = detail;
+    }
+
+    static JsonBindingException missing() {
+        return new JsonBindingException("", Kind.MISSING, "", null);
+    }
+
+    static JsonBindingException wrongType(String expected) {
+        return new JsonBindingException("", Kind.WRONG_TYPE, expected, null);
+    }
+
+    static JsonBindingException invalid(String reason, @Nullable Throwable cause) {
+        return new JsonBindingException("", Kind.INVALID, reason, cause);
+    }
+
+    private static String describe(Kind kind, String detail) {
+        return switch (kind) {
+            case MISSING -> "is missing";
+            case WRONG_TYPE -> "must be " + detail;
+            case INVALID -> detail;
+        };
     }
 
     /** Returns the path of the field, such as {@code entries[2].name}. It is empty if the whole document is wrong. */
@@ -23,18 +55,25 @@ public final class JsonBindingException extends IllegalArgumentException {
         return field;
     }
 
-    /** Returns what is wrong, such as {@code must be a string}. */
-    public String reason() {
-        return reason;
+    public Kind kind() {
+        return kind;
+    }
+
+    /**
+     * Returns the expected type for {@link Kind#WRONG_TYPE}, such as {@code a string}, and the reason for {@link
+     * Kind#INVALID}, such as {@code is not a known value}. It is empty for {@link Kind#MISSING}.
+     */
+    public String detail() {
+        return detail;
     }
 
     /** Returns the same error as seen from the enclosing object or array. */
     JsonBindingException withParent(String parent) {
         String separator = field.isEmpty() || field.startsWith("[") ? "" : ".";
-        return new JsonBindingException(parent + separator + field, reason, getCause());
+        return new JsonBindingException(parent + separator + field, kind, detail, getCause());
     }
 
-    /** Strangers can cause this exception, so it does not pay for a stack trace. */
+    /** Omits the stack trace, which is expensive to record, because untrusted input can cause this exception. */
     @Override
     public synchronized Throwable fillInStackTrace() {
         return this;

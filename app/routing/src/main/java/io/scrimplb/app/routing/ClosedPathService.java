@@ -39,8 +39,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the {@linkplain ClosedPath closed paths} on disk, and the same on all load balancers. Each load balancer regularly tells the others
- * which version of their list it has, and gets the whole list if there is a newer one. Thread-safe.
+ * Saves the {@linkplain ClosedPath closed paths} to disk and replicates them between load balancers. Each load balancer
+ * periodically tells every peer which version of that peer's list it has, and the peer sends its whole list if the
+ * version differs. Thread-safe.
  */
 public final class ClosedPathService implements Feature {
     private static final Duration ASK_INTERVAL = Duration.ofSeconds(2);
@@ -48,7 +49,7 @@ public final class ClosedPathService implements Feature {
     /** How long a load balancer that has just joined waits for the lists of the others before it serves what it has. */
     private static final Duration CATCH_UP_LIMIT = Duration.ofSeconds(5);
 
-    /** How long {@code scrimp remove} waits to learn who has the change on disk. */
+    /** How long {@code scrimp remove} waits for the load balancers to confirm that they have saved the change. */
     private static final Duration STORE_WAIT = Duration.ofSeconds(3);
 
     /**
@@ -81,23 +82,18 @@ public final class ClosedPathService implements Feature {
                         ApplicationProtocol.class,
                         Boolean.class,
                         protocol -> protocol == ApplicationProtocol.TLS,
-                        tls -> tls ? ApplicationProtocol.TLS : ApplicationProtocol.HTTP);
+                        tls -> tls ? ApplicationProtocol.TLS : ApplicationProtocol.HTTP)
+                .with(Rivals.Rival.class, String.class, Rivals.Rival::text, Rivals.Rival::parse)
+                .with(ClosedPath.class, Line.class, Line::of, Line::toEntry);
 
-        static String write(ClosedPath entry) {
+        static Line of(ClosedPath entry) {
             Optional<Claims> limited = Optional.of(entry.rights()).filter(rights -> !rights.unlimited());
-            return BINDING.toText(new Line(
-                    entry.name(), entry.stampMillis(), entry.removed(), limited, entry.rivals(), entry.places()));
+            return new Line(
+                    entry.name(), entry.stampMillis(), entry.removed(), limited, entry.rivals(), entry.places());
         }
 
-        static ClosedPath read(String text) {
-            Line line = BINDING.fromText(text, Line.class);
-            return new ClosedPath(
-                    line.name,
-                    line.rights.orElse(Claims.UNLIMITED),
-                    line.places,
-                    line.stamp,
-                    line.removed,
-                    line.rivals);
+        ClosedPath toEntry() {
+            return new ClosedPath(name, rights.orElse(Claims.UNLIMITED), places, stamp, removed, rivals);
         }
 
         private static JsonNode toJson(Claims rights) {
@@ -120,7 +116,7 @@ public final class ClosedPathService implements Feature {
     private final Topic<Part> answers;
     private final Replicator<List<ClosedPath>> removals;
 
-    /** Ids of the load balancers for whose lists clients wait. */
+    /** IDs of the peers whose lists must arrive before this load balancer serves clients. */
     private final Set<String> awaited = ConcurrentHashMap.newKeySet();
 
     private volatile Part shared = new Part(1, 0, List.of());
@@ -147,12 +143,10 @@ public final class ClosedPathService implements Feature {
         this.file = files.file(
                 "closed-paths.jsonl", "after a restart, a protected path whose application is gone may be open");
         this.questions = peers.topic("closed-paths-question", new Codec<>(Object::toString, Long::parseLong));
+        // Unlike Codec.of, these lambdas do not load the binding until there is a message.
         this.answers = peers.topic(
                 "closed-paths",
-                new Codec<>(part -> part.version() + " " + part.total() + " " + text(part.entries()), text -> {
-                    String[] fields = text.split(" ", 3);
-                    return new Part(Long.parseLong(fields[0]), Integer.parseInt(fields[1]), parse(fields[2]));
-                }));
+                new Codec<>(part -> Line.BINDING.toText(part), text -> Line.BINDING.fromText(text, Part.class)));
         this.removals = new Replicator<>("closed-paths", new Codec<>(this::text, this::parse), peers, roster, worker);
     }
 
@@ -172,8 +166,8 @@ public final class ClosedPathService implements Feature {
     }
 
     /**
-     * Finds the protected paths in a state directory that has no closed paths yet, because an older version wrote it. Call it after {@link
-     * #open}, before the control loop starts.
+     * Records the protected paths of the saved backends if no closed paths are known, as in a state directory written
+     * by an older version. Call it after {@link #open} and before the control loop starts.
      */
     public void takeOver(RegistryPolicy policy, SavedBackends backends) {
         if (registry.closedPaths().isEmpty()) {
@@ -205,7 +199,10 @@ public final class ClosedPathService implements Feature {
         }
     }
 
-    /** Completed when the entries are in force and on disk, with the reason if they cannot be saved. */
+    /**
+     * Merges and saves entries. The future completes when they are in force and on disk, or with the reason why they
+     * could not be saved.
+     */
     private CompletableFuture<Optional<String>> store(List<ClosedPath> entries) {
         CompletableFuture<CompletableFuture<Optional<String>>> result = new CompletableFuture<>();
         return control.change(same -> {
@@ -221,7 +218,8 @@ public final class ClosedPathService implements Feature {
     /**
      * Applies the result of {@link Registry#removals} on all load balancers.
      *
-     * @return completed on any thread, when they have said whether they have it on disk. Fails with what the change throws
+     * @return a future that completes, on any thread, when the load balancers have reported whether they saved the
+     *     change. It fails if applying the change throws an exception
      */
     CompletableFuture<Replication> remove(List<ClosedPath> entries) {
         CompletableFuture<Optional<String>> own = store(entries);
@@ -230,7 +228,7 @@ public final class ClosedPathService implements Feature {
 
     private void viewChanged(PeerView view, FeatureContext context) {
         List<String> joined = view.joined().stream().map(Member::id).toList();
-        // A load balancer that is ready stays so when another one joins.
+        // A load balancer that is already serving does not wait for the list of a peer that joins later.
         boolean waits = !viewed || !context.isCaughtUp();
         viewed = true;
         view.left().forEach(gone -> awaited.remove(gone.id()));
@@ -286,13 +284,13 @@ public final class ClosedPathService implements Feature {
                 });
     }
 
-    /** One JSON object in each line. */
+    /** Formats entries as text, with one JSON object per line. */
     private String text(List<ClosedPath> entries) {
-        return entries.stream().map(entry -> Line.write(entry) + '\n').collect(Collectors.joining());
+        return entries.stream().map(entry -> Line.BINDING.toText(entry) + '\n').collect(Collectors.joining());
     }
 
     private List<ClosedPath> parse(String text) {
-        return text.lines().map(Line::read).toList();
+        return text.lines().map(line -> Line.BINDING.fromText(line, ClosedPath.class)).toList();
     }
 
     @Override

@@ -28,9 +28,6 @@ public final class EndpointProblems {
     /** The same for one whose application listens on another address. */
     public static final String ELSEWHERE = UNREACHABLE + " at ";
 
-    /** How the problem of a machine begins whose container engine does not answer. It explains why the machine's endpoints are missing. */
-    public static final String ENGINE_OUTAGE = "cannot follow the engine";
-
     private static final String START = "start the application, or correct its port";
 
     private EndpointProblems() {}
@@ -45,7 +42,10 @@ public final class EndpointProblems {
         return causes;
     }
 
-    /** A warning for each endpoint that has sent more than a response. Such an endpoint still serves its clients. */
+    /**
+     * Returns a warning for each endpoint that has sent bytes beyond the end of a response. Such an endpoint still gets
+     * requests.
+     */
     public static List<Problem> surplus(ProxyEngine proxy) {
         return proxy.sendingSurplus().stream().map(EndpointProblems::surplus).toList();
     }

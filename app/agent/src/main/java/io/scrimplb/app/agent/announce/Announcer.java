@@ -127,6 +127,15 @@ public final class Announcer implements Feature, MembershipEvents {
                         .findFirst());
     }
 
+    boolean hasEngineOutage() {
+        for (ApplicationSource source : sources) {
+            if (source.hasEngineOutage()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** What the sources say about an application. */
     List<String> problems(String application) {
         return offered.problems().stream()

@@ -59,6 +59,11 @@ public interface ApplicationSource extends AutoCloseable {
         return Optional.empty();
     }
 
+    /** Returns whether this source reads a container engine that does not answer. May be called on any thread. */
+    default boolean hasEngineOutage() {
+        return false;
+    }
+
     /** Safe twice, and without {@link #start}. */
     @Override
     default void close() {}

@@ -31,6 +31,11 @@ final class ContainerApplications implements ApplicationSource {
     }
 
     @Override
+    public boolean hasEngineOutage() {
+        return watcher.hasEngineOutage();
+    }
+
+    @Override
     public void close() {
         watcher.close();
     }

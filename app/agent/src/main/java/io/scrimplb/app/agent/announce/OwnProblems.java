@@ -91,6 +91,7 @@ final class OwnProblems implements Feature, MembershipEvents {
         boolean changed = moved || followed == null || followed.revision() != now.revision();
         boolean calm = !changed
                 && sent.problems().isEmpty()
+                && !sent.engineOutage()
                 && !ports.isBusy(System.nanoTime())
                 && places.size() == watched
                 && sent.targets().equals(local.targets());
@@ -131,7 +132,7 @@ final class OwnProblems implements Feature, MembershipEvents {
                     new MemberProblems.Entry(
                             "more", "", "", true, "it has more problems than it can send: run 'scrimp status' there"));
         }
-        MemberProblems next = new MemberProblems(entries, local.targets());
+        MemberProblems next = new MemberProblems(entries, local.targets(), announcer.hasEngineOutage());
         // A load balancer that has moved is a new member.
         if (moved || !next.equals(sent)) {
             audience.membership().ifPresent(joined -> {

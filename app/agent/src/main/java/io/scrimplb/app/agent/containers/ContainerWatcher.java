@@ -13,7 +13,6 @@ import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.process.SocketTable;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.schema.QuotedText;
-import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.seed.io.Backoff;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
@@ -106,7 +105,7 @@ public final class ContainerWatcher implements AutoCloseable {
 
     private List<?> published = List.of();
     private String place = "";
-    private Optional<String> outage = Optional.empty();
+    private volatile Optional<String> outage = Optional.empty();
     private boolean listed;
     private boolean listing;
     private boolean podman;
@@ -163,6 +162,11 @@ public final class ContainerWatcher implements AutoCloseable {
         });
     }
 
+    /** Returns whether the engine does not answer, so that the known containers may be out of date. */
+    public boolean hasEngineOutage() {
+        return outage.isPresent();
+    }
+
     /** Starts and stops containers. */
     public EngineClient engine() {
         return engine;
@@ -195,7 +199,7 @@ public final class ContainerWatcher implements AutoCloseable {
 
     private String outage(@Nullable Throwable failure) {
         String reason = failure == null ? "it has stopped" : reason(failure);
-        return EndpointProblems.ENGINE_OUTAGE + " at " + QuotedText.printable(place) + " (" + reason
+        return "cannot follow the engine at " + QuotedText.printable(place) + " (" + reason
                 + (table.containers().isEmpty()
                         ? "), so its containers are unknown; "
                         : "), so containers stay as they were; ")

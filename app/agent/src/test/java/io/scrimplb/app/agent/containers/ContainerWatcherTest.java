@@ -238,6 +238,7 @@ final class ContainerWatcherTest {
 
         engine.close();
         awaitProblem("cannot follow the engine at " + engine.socket());
+        assertThat(watcher.hasEngineOutage()).isTrue();
         engine.destroy("web-2");
         engine.run(web("web-3"));
         engine.failing().add("GET /containers/json?all=1");
@@ -249,6 +250,7 @@ final class ContainerWatcherTest {
         awaitAnnounced("blog-web/web-1", "blog-web/web-3");
         assertThat(List.copyOf(announced).stream().skip(before)).allMatch(all -> all.contains("blog-web/web-1"));
         assertThat(problems).isEmpty();
+        assertThat(watcher.hasEngineOutage()).isFalse();
     }
 
     @Test

@@ -24,10 +24,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds the names, domains and paths in definitions that are not valid, so that their routes can be closed. It needs no correct syntax:
- * it ignores quotes, tolerates missing brackets and colons, and accepts misspelt keys. It skips what it cannot recognise, so a text
- * without a recognisable domain or path closes nothing. If it finds a path, and a domain may be in what it has skipped, the result has
- * the {@link Application#UNKNOWN_DOMAIN}.
+ * Extracts names, domains and paths from invalid application definitions, so that their routes can be closed instead of
+ * falling to another application.
+ *
+ * <p>The text does not need correct syntax: quotes are ignored, brackets and colons may be missing, and keys may be
+ * misspelt. Anything unrecognisable is skipped, so a text without a recognisable domain or path closes nothing. If a
+ * path is found and the skipped text may have contained a domain, the result includes
+ * {@link Application#UNKNOWN_DOMAIN}.
  */
 public final class UnreadableDefinitions {
     private static final Pattern TOKEN =
@@ -57,7 +60,7 @@ public final class UnreadableDefinitions {
             "prefix",
             PATHS);
 
-    /** What a misspelt key of an application may stand for. */
+    /** The keys that a misspelt key is compared with. */
     private static final List<String> KEYS = Stream.of(
                     ApplicationSchema.APPLICATION.keys().stream().map(Key::name),
                     SYNONYMS.keySet().stream().sorted(),
@@ -69,9 +72,9 @@ public final class UnreadableDefinitions {
     private static final Set<String> CONDITIONS = Set.of("when", "unless");
 
     /**
-     * A key or an opening bracket whose value has not ended.
+     * A key or an opening bracket whose value is still being read.
      *
-     * @param meaning the key of the application that gets the values here; empty for none
+     * @param meaning the application key to which values at this level belong, or empty if they are ignored
      */
     private record Level(String token, int column, String meaning) {
         boolean isKey() {
@@ -83,7 +86,7 @@ public final class UnreadableDefinitions {
     private final Deque<Level> levels = new ArrayDeque<>();
     private final List<ApplicationDefinition> found = new ArrayList<>();
 
-    // Of the application that is being read.
+    // The following fields describe the application that is being read.
     private final Set<String> domains = new LinkedHashSet<>();
     private final Set<String> paths = new LinkedHashSet<>();
     private boolean mayHaveDomain;
@@ -114,8 +117,9 @@ public final class UnreadableDefinitions {
     /**
      * Reads the labels of a container.
      *
-     * @param labels without {@code scrimp.}
-     * @return a {@linkplain ApplicationDefinition#closed closed} application, which has the root of any host if no route can be made out
+     * @param labels the labels, without the prefix {@code scrimp.}
+     * @return a {@linkplain ApplicationDefinition#closed closed} application. If no route is recognisable, its route is
+     *     {@code /} on any host
      */
     public static ApplicationDefinition inLabels(Map<String, String> labels, String name) {
         UnreadableDefinitions reader = new UnreadableDefinitions(name);
@@ -169,7 +173,7 @@ public final class UnreadableDefinitions {
             mayHaveDomain |= meaning.isEmpty();
         } else if (Set.of(DOMAINS, PATHS, LISTEN_PORT).contains(key)
                 && levels.stream().noneMatch(level -> CONDITIONS.contains(level.token()))) {
-            // It only seems to be nested, because a bracket is missing or the indentation is wrong.
+            // This key only appears to be nested, because a bracket is missing or the indentation is wrong.
             meaning = key;
         }
         if (key.equals(NAME) && meaning.equals(NAME) && name.isPresent()) {

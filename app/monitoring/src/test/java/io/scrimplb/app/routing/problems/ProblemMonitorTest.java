@@ -82,7 +82,7 @@ final class ProblemMonitorTest {
     }
 
     private void report(Member member, Entry... entries) {
-        reported.problemsChanged(member, new MemberProblems(List.of(entries), Map.of()));
+        reported.problemsChanged(member, new MemberProblems(List.of(entries), Map.of(), false));
     }
 
     private ProblemMonitor.Result judge() {
@@ -94,6 +94,18 @@ final class ProblemMonitorTest {
 
     private List<String> sentences() {
         return judge().problems().stream().map(Problem::sentence).toList();
+    }
+
+    @Test
+    void onlyAnEngineOutageOfTheOperatorWarnsAgainstRemovingAClosedApplication() {
+        listed.add(new Problem(Subject.application("admin"), "remove it").called(Problem.CLOSED, "admin stays closed"));
+        var outage = new MemberProblems(List.of(), Map.of(), true);
+
+        reported.problemsChanged(join("b", TENANT, "192.168.1.10"), outage);
+        assertThat(sentences()).containsExactly("admin stays closed: remove it");
+
+        reported.problemsChanged(join("a", Claims.UNLIMITED, "192.168.1.10"), outage);
+        assertThat(sentences()).singleElement().asString().contains("a container on web1", "do not remove it");
     }
 
     @Test
@@ -331,7 +343,7 @@ final class ProblemMonitorTest {
                                 new Entry("application", "blog", "1", true, words),
                                 new Entry("application", "blog", "", true, words),
                                 new Entry("docker", words, "", true, words)),
-                        Map.of(1, words)));
+                        Map.of(1, words), false));
 
         assertThat(sentences())
                 .hasSize(3)

@@ -174,17 +174,19 @@ public final class ProblemMonitor {
         return new Result(judged, sorted);
     }
 
-    /** One of the operator's machines whose container engine does not answer. */
+    /** Returns the name of a machine of the operator whose container engine does not answer, if there is one. */
     private Optional<String> machineWithoutEngine(List<MemberStatus> members) {
         return members.stream()
                 .filter(member -> !ReportedProblems.isTenant(member))
-                .filter(member -> reported.of(member).problems().stream()
-                        .anyMatch(entry -> entry.message().startsWith(EndpointProblems.ENGINE_OUTAGE)))
+                .filter(member -> reported.of(member).engineOutage())
                 .map(ReportedProblems::name)
                 .findFirst();
     }
 
-    /** Without the engine, nobody knows whether a closed application is really gone, so the usual advice to remove it could open its path. */
+    /**
+     * Puts a caution before the advice to remove a closed application. While the container engine does not answer, the
+     * application may only seem to be gone, and removing it would leave its path unprotected.
+     */
     private static Problem blamingEngine(Problem problem, String machine) {
         return problem.state().equals(Problem.CLOSED)
                 ? problem.saying("if it is a container on " + machine

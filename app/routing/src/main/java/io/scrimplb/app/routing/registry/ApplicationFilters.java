@@ -19,8 +19,9 @@ final class ApplicationFilters {
     private ApplicationFilters() {}
 
     /**
-     * The filters of an application without endpoints. It keeps its last ones, and gets the protection that the operator has set since. A
-     * backend that has left answers nothing, but the paths that it has closed stay closed.
+     * Returns the filters for an application without endpoints: its last filters, plus any protection that the operator
+     * has configured since. A {@code respond} filter of the departed backend is changed to answer 503, so its content
+     * is no longer served but the paths that it blocked stay blocked.
      */
     static List<FilterSpec> remembered(List<FilterSpec> last, List<FilterSpec> ofOperator) {
         List<FilterSpec> kept = new ArrayList<>(last);
@@ -35,7 +36,7 @@ final class ApplicationFilters {
         Set<String> headers = replacedHeaders(wanted);
         headers.removeAll(replacedHeaders(filters));
         if (!headers.isEmpty()) {
-            // First, so that it only removes what the client sent.
+            // This filter goes first, so that it removes only headers that the client sent, not those that filters set.
             filters.add(
                     0,
                     new HeadersSpec(new HeaderEditSpec(Map.of(), Map.of(), List.copyOf(headers)), HeaderEditSpec.NONE));
@@ -47,7 +48,7 @@ final class ApplicationFilters {
         }
     }
 
-    /** The headers that clients cannot send, in lower case. */
+    /** Returns the names of the request headers that the filters replace or remove, in lower case. */
     private static Set<String> replacedHeaders(List<FilterSpec> filters) {
         Set<String> names = new TreeSet<>();
         for (FilterSpec filter : filters) {

@@ -14,15 +14,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The places that stay closed whenever an application of one owner does not serve them. Load balancers save and exchange these entries,
- * and the one with the later stamp counts. Immutable.
+ * Records the places that answer 503 whenever a certain application does not serve them; see {@link ClosedPaths}. Load
+ * balancers save and exchange these entries, and the entry with the later timestamp wins. Immutable.
  *
- * @param name of the application, as in {@link ApplicationNames}
- * @param rights of its owner
- * @param places empty once they have been reopened. The entry is then kept, so that an old copy does not close them again
- * @param stampMillis when the entry was written, in ms since 1970
- * @param removed whether it was written by {@code scrimp remove}
- * @param rivals are forgotten once the places have been reopened
+ * @param name the name of the application, as in {@link ApplicationNames}
+ * @param rights the rights of the application's owner
+ * @param places empty once the places have been reopened. The entry is kept even then, so that an older copy cannot
+ *     close them again
+ * @param stampMillis when the entry was written, in milliseconds since 1970
+ * @param removed whether the entry was written by {@code scrimp remove}
+ * @param rivals the competitors for the places. They are forgotten once the places have been reopened
  */
 public record ClosedPath(
         String name, Claims rights, List<Place> places, long stampMillis, boolean removed, Rivals rivals) {
@@ -32,7 +33,7 @@ public record ClosedPath(
     /** An unknown domain stands for all sites of its owner, so it counts as this many domains towards the limits. */
     private static final int DOMAINS_IF_UNKNOWN = 50;
 
-    /** Of two entries with the same stamp, the one that closes more counts. */
+    /** Orders entries by timestamp. If the timestamps are equal, the entry with more places counts as newer. */
     static final Comparator<ClosedPath> OLDEST_FIRST = Comparator.comparingLong(ClosedPath::stampMillis)
             .thenComparingInt(entry -> entry.places().size())
             .thenComparing(ClosedPath::toString);
@@ -46,13 +47,15 @@ public record ClosedPath(
     }
 
     /**
-     * The routes of a definition as they were written. Each load balancer checks them against its own policy and the owner's rights, so
-     * they follow the default port, and nobody closes what it could not claim.
+     * The routes of a definition as they were written. Each load balancer resolves them with its own policy and the
+     * owner's rights. They therefore follow a change of the default port, and an owner cannot close a route that it has
+     * no right to claim.
      *
-     * @param protocol one with domains, so not {@code tcp} or {@code udp}
+     * @param protocol every HTTP protocol is stored as {@code HTTP}. Places of {@code tcp} and {@code udp} are never
+     *     closed
      * @param listenPort null for the default port
      * @param domains empty for any host
-     * @param permitted whether they are those of a static backend, which needs no permission
+     * @param permitted whether the routes belong to a static backend, which needs no permission to claim them
      */
     public record Place(
             @JsonProperty("tls") ApplicationProtocol protocol,
@@ -84,7 +87,7 @@ public record ClosedPath(
                     permitted);
         }
 
-        /** Whether another application could get its requests. */
+        /** Returns whether another application could get the requests for this place if it were not closed. */
         boolean canFallThrough() {
             return !protocol.takesWholePort() && !paths.isEmpty();
         }
@@ -112,7 +115,10 @@ public record ClosedPath(
         }
     }
 
-    /** What it counts towards the limits: one for each path on each domain, and more for long texts. At least 1. */
+    /**
+     * Returns the size of this entry for the limits of {@link ClosedPaths}: one for each path on each domain, plus a
+     * surcharge for long texts. The result is at least 1.
+     */
     int routes() {
         int routes = 0;
         int chars = name.length()

@@ -29,38 +29,50 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the routes of protected applications, and of definitions that cannot be read, from falling to another application.
+ * Prevents another application from getting the requests for a protected application that has disappeared, or for an
+ * application whose definition cannot be read. Such requests get 503 instead. Not thread-safe.
  *
- * <p>A definition is recorded as soon as it is seen, and from then on claims its routes with the lowest rank of its owner. So it does not
- * matter how an application disappears: the claim is already there, and answers 503. Only the owner ends it, with a new definition or with
- * {@code scrimp remove}. A definition that was already waiting is not new; see {@link Rivals}. Not thread-safe.
+ * <p>As soon as such a definition is seen, its routes are recorded in an <em>entry</em> (a {@link ClosedPath}). The
+ * entry claims those routes in the {@link ClaimTable} with the lowest rank that its owner can have, so the claim takes
+ * effect when the application stops serving them, for whatever reason. Only the owner can reopen the routes, with a new
+ * definition or with {@code scrimp remove}. A definition that was already waiting does not count as new; see
+ * {@link Rivals}.
+ *
+ * <p>A <em>source</em> is anything that offers applications, such as a backend or a static backend in the
+ * configuration.
  */
 final class ClosedPaths {
-    /** Routes that are recorded for the operator, as {@link ClosedPath#routes} counts them. A limit refuses new entries and drops none. */
+    /**
+     * Maximum number of routes in the operator's entries, as counted by {@link ClosedPath#routes}. At this limit and
+     * the next two, new routes are not recorded; existing entries are never dropped to make room.
+     */
     static final int MAX_ROUTES_OF_OPERATOR = 5_000;
 
-    /** The same for one tenant. */
+    /** Maximum number of routes in the entries of one tenant. */
     static final int MAX_ROUTES_PER_TENANT = 500;
 
-    /** The same for all tenants together. */
+    /** Maximum number of routes in the entries of all tenants together. */
     static final int MAX_ROUTES_OF_TENANTS = 5_000;
 
-    /** The same for entries that were reopened, of which the oldest are dropped. All entries together fit into a file of 3 MB. */
+    /**
+     * Maximum number of routes counted for reopened entries, of which the oldest are dropped. With all four limits
+     * reached, the entries fit into a file of 3 MB.
+     */
     static final int MAX_REOPENED = 2_000;
 
     /** How long an application has to be without a backend before it is reported as closed. A restart takes less. */
     private static final Duration REPORT_AFTER = Duration.ofSeconds(15);
 
-    /** Applications of one owner that are reported as closed, and sites that are named for one of them. */
+    /** Maximum number of closed applications that are reported per owner, and of sites that one report lists. */
     private static final int MAX_REPORTED = 20;
 
     /**
-     * What a source says about one endpoint of an application.
+     * The definition that a source gives for one endpoint of an application.
      *
-     * @param rights of its owner
-     * @param closes whether it has protection or cannot be read
-     * @param readable false if only its routes are known
-     * @param accepted whether nothing of it was refused, so that it replaces the earlier definitions
+     * @param rights the rights of the application's owner
+     * @param closes whether the definition has protection or cannot be read
+     * @param readable false if only the routes of the definition are known
+     * @param accepted whether no part of the definition was refused. Only an accepted definition replaces earlier ones
      */
     record Definition(String name, Claims rights, Place place, boolean closes, boolean readable, boolean accepted) {
         private Key key() {
@@ -90,10 +102,10 @@ final class ClosedPaths {
 
     private final ClaimTable claims;
 
-    /** By name, one for each owner. The lists are immutable. */
+    /** The entries by application name, with one entry per owner. The lists are immutable. */
     private final Map<String, List<ClosedPath>> entries = new TreeMap<>();
 
-    /** What the entries have in the claim table, by name. */
+    /** The claims that the entries have made in the claim table, by application name. */
     private final Map<String, List<RouteClaim.Request>> requests = new HashMap<>();
 
     /** The names of the entries that have a place with an unknown domain. Their claims follow the sites of their owner. */
@@ -111,7 +123,7 @@ final class ClosedPaths {
         this.claims = claims;
     }
 
-    /** A copy for a copy of the claim table. It has no listener. */
+    /** Copies {@code original} for use with a copy of its claim table. The listener is not copied. */
     ClosedPaths(ClosedPaths original, ClaimTable claims) {
         this(claims);
         entries.putAll(original.entries);
@@ -127,7 +139,7 @@ final class ClosedPaths {
         changed = listener;
     }
 
-    /** Checks all places again, after the claim table has got another policy. */
+    /** Renews the claims of all entries. Call it after the policy of the claim table has changed. */
     void policyChanged() {
         entries.keySet().forEach(this::claim);
     }
@@ -137,7 +149,8 @@ final class ClosedPaths {
         Set<Offered> own = new HashSet<>();
         for (Definition definition : definitions) {
             if (definition.needsEntry()) {
-                // An unreadable change of an application that is still served hides nothing at the same place.
+                // If a definition has become unreadable but its last valid form still serves the same place, the place
+                // counts as readable.
                 boolean readable = definition.readable()
                         || definitions.stream()
                                 .anyMatch(other -> other.readable()
@@ -154,8 +167,9 @@ final class ClosedPaths {
     }
 
     /**
-     * Reopens what an accepted definition replaces among the entries of its owner: the earlier places of the same application, and the
-     * places of other applications that it covers. It also cancels an earlier {@code scrimp remove} of its name.
+     * Reopens the places that an accepted definition replaces: the earlier places of the same application, and the
+     * places of the owner's other applications that it covers. A place that some source still defines stays closed. An
+     * earlier {@code scrimp remove} of the definition's name is cancelled.
      */
     private void reopenReplaced(Definition definition, Instant now) {
         if (isRemoved(definition.key())) {
@@ -172,7 +186,7 @@ final class ClosedPaths {
         for (String name : names) {
             Key key = new Key(name, definition.rights());
             boolean sameName = name.equals(definition.name());
-            if (!sameName && !definition.closes() && rivals(key).waiting().contains(definition.name())) {
+            if (!sameName && !definition.closes() && rivals(key).isWaiting(definition.name())) {
                 continue;
             }
             Predicate<Place> replaced =
@@ -185,7 +199,7 @@ final class ClosedPaths {
         }
     }
 
-    /** Records the {@link Rivals} of all entries, and keeps those with the name of an entry out of their applications. */
+    /** Updates the {@link Rivals} of all entries, and tells each application which offers it has to leave out. */
     void followRivals(Map<String, RegisteredApplication> applications, Instant now) {
         withUnknownDomain.forEach(this::claim);
         Map<Key, Rivals> found = new HashMap<>();
@@ -203,12 +217,16 @@ final class ClosedPaths {
         applications.values().forEach(application -> application.keepOut(rivals(application.name()), now));
     }
 
-    /** Adds the offers of an application that are left out because of their filters or their owner. */
+    /**
+     * Returns the known rivals plus the offers of an application that are left out because of their filters or their
+     * owner.
+     */
     private Rivals withOffers(Rivals known, Key key, RegisteredApplication application) {
         Rivals rivals = application.withoutSettled(known);
         for (Offer offer : application.offers()) {
-            if (!offer.rights().equals(key.rights()) && rivals.waiting().contains(key.name())) {
-                // Otherwise its filters would be in force, and the owner would be left out when it returns.
+            if (!offer.rights().equals(key.rights()) && rivals.isWaiting(key.name())) {
+                // Without a mark, the filters of this offer would be in force, and the owner would be left out on its
+                // return.
                 rivals = rivals.withForeign(offer);
             }
         }
@@ -220,7 +238,7 @@ final class ClosedPaths {
     }
 
     private boolean isProtected(String name, Offer offer) {
-        // The source may be protected only by another of its entries.
+        // A source can have several definitions for one name, so the offer itself has to be checked too.
         return offered.getOrDefault(offer.isStatic() ? StaticOffers.source(name) : offer.source(), Set.of()).stream()
                         .anyMatch(one -> one.readable() && one.key().name().equals(name))
                 && validator().isProtected(name, offer.terms().written());
@@ -239,9 +257,12 @@ final class ClosedPaths {
     }
 
     /**
-     * Adds the applications that claim the same route as an entry, except the protected ones of its owner.
+     * For each entry that claims a route, records the other claimants of that route as its rivals. Protected
+     * applications of the entry's own owner are not rivals.
      *
-     * @param present the entries whose definitions are offered
+     * @param inOrder the claimants of the route, in order of priority
+     * @param present the entries that some source currently defines
+     * @param found the rivals of each entry, which this method extends
      */
     private void addClaimants(List<Claimant> inOrder, Set<Key> present, Map<Key, Rivals> found) {
         for (Claimant closed :
@@ -284,7 +305,7 @@ final class ClosedPaths {
         return new OfferValidator(claims.policy(), TokenDomains.NONE);
     }
 
-    /** @return the new entry; empty if nothing has changed */
+    /** Replaces the rivals of an entry. Returns the new entry, or empty if nothing has changed. */
     private Optional<ClosedPath> setRivals(Key key, Rivals rivals, Instant now) {
         Optional<ClosedPath> next = find(key)
                 .filter(entry -> !entry.places().isEmpty() && !entry.rivals().equals(rivals))
@@ -301,17 +322,18 @@ final class ClosedPaths {
                 .orElse(Rivals.NONE);
     }
 
-    /** For each waiting application, the entries whose routes it does not get. */
+    /** Maps the name of each waiting application to the entries whose routes it must not get. */
     Map<String, Set<Key>> obstacles() {
         Map<String, Set<Key>> obstacles = new HashMap<>();
         for (ClosedPath entry : all()) {
-            for (String rival : entry.rivals().waiting()) {
-                // A protected application of the same owner is a new definition. Two tenants wait for each
-                // other only if load balancers disagree about who was first; then neither is kept out.
+            for (String rival : entry.rivals().waitingApplications()) {
+                // A rival is let through if it is a protected application of the same owner, which counts as a new
+                // definition. It is also let through if both entries wait for each other, which happens only when load
+                // balancers disagree about which tenant was first.
                 boolean passes = entries.getOrDefault(rival, List.of()).stream()
                         .filter(own -> !own.equals(entry) && !own.places().isEmpty())
                         .anyMatch(own -> own.rights().equals(entry.rights())
-                                || own.rivals().waiting().contains(entry.name()));
+                                || own.rivals().isWaiting(entry.name()));
                 if (!passes) {
                     obstacles.computeIfAbsent(rival, first -> new HashSet<>()).add(new Key(entry));
                 }
@@ -320,14 +342,17 @@ final class ClosedPaths {
         return obstacles;
     }
 
-    /** Takes the last definitions of a source that is away. They may be outdated, so they reopen nothing and undo no removal. */
+    /**
+     * Records the last known definitions of a source that is away. They may be out of date, so they neither reopen a
+     * place nor undo a {@code scrimp remove}.
+     */
     void defineAway(List<Definition> definitions, Instant now) {
         definitions.stream()
                 .filter(one -> one.needsEntry() && !isRemoved(one.key()))
                 .forEach(one -> close(one.key(), one.place(), now));
     }
 
-    /** A source has gone. Its entries stay. */
+    /** Forgets the definitions of a source that has gone. The entries that were recorded for them remain. */
     void withdraw(String source) {
         setOffered(source, Set.of());
     }
@@ -355,12 +380,15 @@ final class ClosedPaths {
     }
 
     /**
-     * The entries that {@code scrimp remove} would write. What a source still offers stays recorded.
+     * Returns the entries that {@code scrimp remove} would write, without changing anything. A place for which a source
+     * still has a readable definition stays recorded.
      *
-     * @param name as the member calls it. The operator may also name the application of a tenant
-     * @param rights of the member
-     * @param withdrawing tells the source that gives up its own definition with this command
-     * @param waitsForRemoval tells the applications whose rivals are let in even if all their places stay recorded
+     * @param name the application's name as the requesting member knows it. The operator may also name a tenant's
+     *     application
+     * @param rights the rights of the requesting member
+     * @param withdrawing tests whether a source gives up its own definition with this command
+     * @param waitsForRemoval tests whether an application's rivals are to be forgotten even if all its places stay
+     *     recorded
      */
     List<ClosedPath> removals(
             String name, Claims rights, Predicate<String> withdrawing, Predicate<String> waitsForRemoval, Instant now) {
@@ -392,9 +420,9 @@ final class ClosedPaths {
     }
 
     /**
-     * Takes entries of an earlier run, of another load balancer, or of {@link #removals}.
+     * Merges entries from an earlier run, from another load balancer, or from {@link #removals}.
      *
-     * @return those that were newer than the known ones
+     * @return the entries that have changed as a result
      */
     List<ClosedPath> merge(List<ClosedPath> others, Instant now) {
         List<ClosedPath> taken = new ArrayList<>();
@@ -405,7 +433,8 @@ final class ClosedPaths {
             if (newer && put(other)) {
                 taken.add(other);
             } else if (!newer && !isRemoved(new Key(other))) {
-                // A load balancer that has started later cannot tell which definition was first.
+                // Keep the rivals of the older entry too. The newer entry may come from a load balancer that started
+                // too late to see which definition was first.
                 Key key = new Key(other);
                 setRivals(key, rivals(key).and(other.rivals()), now).ifPresent(taken::add);
             }
@@ -465,7 +494,7 @@ final class ClosedPaths {
         update(key, places -> places.add(place), now);
     }
 
-    /** @param change returns whether the entry has to be written */
+    /** @param change modifies the places of the entry, and returns whether the entry has to be written */
     private void update(Key key, Predicate<Set<Place>> change, Instant now) {
         Set<Place> places = new HashSet<>(places(key));
         if (change.test(places)) {
@@ -473,7 +502,7 @@ final class ClosedPaths {
         }
     }
 
-    /** @return false if there is no room for it */
+    /** Adds or replaces an entry. Returns false, and changes nothing, if that would exceed a limit. */
     private boolean put(ClosedPath entry) {
         Optional<ClosedPath> before = find(new Key(entry));
         int growth = closedRoutes(entry) - before.map(ClosedPaths::closedRoutes).orElse(0);
@@ -511,7 +540,7 @@ final class ClosedPaths {
         return Math.min(MAX_ROUTES_PER_TENANT - own, MAX_ROUTES_OF_TENANTS - ofTenants);
     }
 
-    /** @param sign 1 adds the entry, and -1 removes it */
+    /** Adds an entry if {@code sign} is 1 or removes it if {@code sign} is -1, and updates the route counts. */
     private void count(ClosedPath entry, int sign) {
         List<ClosedPath> ofName = new ArrayList<>(entries.getOrDefault(entry.name(), List.of()));
         if (sign > 0) {
@@ -578,7 +607,9 @@ final class ClosedPaths {
         return hosts;
     }
 
-    /** Says which applications are closed and how to reopen them, and which are beyond the limits. */
+    /**
+     * Returns warnings about closed applications, and about applications that could not be recorded because of a limit.
+     */
     List<ProblemFinder.Finding> findings(
             RouteAssignment assignment, Map<String, RegisteredApplication> applications, Instant now) {
         nextReport = Optional.empty();
@@ -617,7 +648,11 @@ final class ClosedPaths {
         return List.copyOf(findings);
     }
 
-    /** Says what is closed and why, and begins the remedy. If a domain is unknown, the user cannot tell the sites, so they are listed. */
+    /**
+     * Returns the first part of a warning: what is closed, why, and the start of the remedy, which the caller
+     * completes. If a domain could not be read, the closed sites are listed, because the user has no other way to find
+     * them.
+     */
     private String explain(ClosedPath entry, Route first, List<Route> closed) {
         boolean stillDefined = hasUnreadableDefinition(entry);
         String remedy = stillDefined ? "correct the definition, or delete it and" : "define the application again, or";

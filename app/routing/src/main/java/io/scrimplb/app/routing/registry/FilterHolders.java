@@ -8,11 +8,12 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides whose filters an application has when its offers differ.
+ * Decides which filters an application uses when its offers have different filters.
  *
- * <p>A request passes the filters before an endpoint is chosen, so an endpoint gets requests only while its own filters are in force. The
- * sources that offer those filters are the holders. Any holder can replace the filters, and the other holders are then left out until they
- * follow. A source that arrives with other filters is left out for as long as a holder can serve.
+ * <p>A request passes the filters before an endpoint is chosen, so an endpoint may get requests only while its own
+ * filters are in force. The sources that offer the filters in force are called <em>holders</em>. Any holder can replace
+ * the filters, and the other holders are then left out until they make the same change. A new source with different
+ * filters, called a <em>stranger</em>, is left out for as long as a holder can serve.
  *
  * @param offers the first offer of each holder; they all have the same filters
  */
@@ -35,9 +36,10 @@ record FilterHolders(List<Offer> offers) {
     }
 
     /**
-     * The offer whose filters apply; empty without candidates.
+     * Returns the offer whose filters apply, or empty if there are no candidates. A holder that has changed its filters
+     * comes first, then an offer with the current filters, and then any offer.
      *
-     * @param candidates one for each endpoint, with those of one source next to each other
+     * @param candidates one offer per endpoint. The offers of one source must be adjacent
      */
     Optional<Offer> choose(List<Offer> candidates) {
         return candidates.stream()
@@ -53,10 +55,11 @@ record FilterHolders(List<Offer> offers) {
     }
 
     /**
-     * The holders after a change of the offers.
+     * Returns the holders after the offers have changed.
      *
      * @param candidates as for {@link #choose}
-     * @param mayReturn tells the sources that cannot serve now but have not gone. They stay holders, so a stranger only stands in for them
+     * @param mayReturn tests whether a source that cannot serve now may come back. Such a source remains a holder, so a
+     *     stranger replaces it only until it returns
      */
     FilterHolders next(List<Offer> candidates, Predicate<String> mayReturn) {
         Offer chosen = choose(candidates).orElse(null);
@@ -92,7 +95,7 @@ record FilterHolders(List<Offer> offers) {
                         || !Collections.disjoint(holder.endpoints(), offer.endpoints()));
     }
 
-    /** A backend announces its newest container first. */
+    /** A backend announces its newest container first, so only its first offer may replace the filters. */
     private static boolean isFirstOfItsSource(Offer offer, List<Offer> candidates) {
         return candidates.stream()
                 .takeWhile(other -> !other.equals(offer))

@@ -13,51 +13,76 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What competes with a protected application. Only a new definition reopens a {@link ClosedPath}, so one that was already waiting has to be
- * recognised, also after a restart. Immutable.
+ * The applications and offers that compete for the routes of a protected application. Immutable.
  *
- * @param waiting names of the applications that have asked for one of its routes, and a {@link Mark} for each offer with its own name that
- *     was left out. They do not get its routes
- * @param earlier names of the applications of other tenants that had one of its routes before it. They keep that route
+ * <p>A {@link ClosedPath} is reopened only by a new definition. A definition that was already waiting while the
+ * protected application ran is not new, and must not take over when that application stops. Such definitions are
+ * recorded here, so that they are also recognised after a restart.
+ *
+ * @param waiting the rivals that do not get the routes: other applications that have claimed one of them, and offers
+ *     for the protected application itself that were left out
+ * @param earlier names of other tenants' applications that had one of the routes first, and therefore keep it
  */
 public record Rivals(
-        @JsonInclude(NON_DEFAULT) List<String> waiting,
+        @JsonInclude(NON_DEFAULT) List<Rival> waiting,
         @JsonInclude(NON_DEFAULT) List<String> earlier) {
     public static final Rivals NONE = new Rivals(List.of(), List.of());
 
-    /** Entries in each list. Further ones are not recorded. */
+    /** Maximum number of entries in each list. Further rivals are not recorded. */
     static final int MAX_LISTED = 20;
 
-    /** Many replicas can have one definition. Their marks must leave room for other rivals. */
+    /** Limits the marks for replicas with the same definition, so that they leave room for other rivals. */
     private static final int MAX_MARKS_PER_DEFINITION = 4;
 
+    /** An application or an offer that waits for the routes of a protected application. */
+    public sealed interface Rival extends Comparable<Rival> {
+        /** Returns the form in which the rival is saved and sent to other load balancers. */
+        String text();
+
+        /** Reads the {@link #text} of a rival. Any text that is not a mark is the name of an application. */
+        static Rival parse(String text) {
+            Matcher parts = Mark.TEXT.matcher(text);
+            if (!parts.matches()) {
+                return new Named(text);
+            }
+            long decidedAt = parts.group(4) == null ? 0 : Long.parseLong(parts.group(4));
+            return new Mark(parts.group(1), parts.group(2), parts.group(3), decidedAt, parts.group(5));
+        }
+
+        @Override
+        default int compareTo(Rival other) {
+            return text().compareTo(other.text());
+        }
+    }
+
+    /** An application that has claimed one of the routes. */
+    private record Named(String application) implements Rival {
+        @Override
+        public String text() {
+            return application;
+        }
+    }
+
     /**
-     * An offer that was left out.
+     * Identifies an offer that was left out of its application, because it has different filters or a different owner.
      *
-     * @param definition its {@link Offer#definitionHash}
-     * @param endpoints its {@link Offer#endpointsHash}
-     * @param inForce the {@link Offer#endpointsHash} of the offer whose filters were in force. If those endpoints offer this definition,
-     *     the owner has changed the filters on purpose. Empty if the offer has another owner
-     * @param decidedAt the {@link RolloutState#decidedAt} at that time. A later decision for its version makes it a new definition
+     * @param definition the offer's {@link Offer#definitionHash}
+     * @param endpoints the offer's {@link Offer#endpointsHash}
+     * @param inForce the {@link Offer#endpointsHash} of the offer whose filters were in force, or empty if the marked
+     *     offer has a different owner. If those endpoints later offer the marked definition, the owner has changed the
+     *     filters on purpose
+     * @param decidedAt the value of {@link RolloutState#decidedAt} when the offer was left out. If a later roll-out
+     *     decision asks for the offer's version, the definition counts as new
      */
-    private record Mark(String definition, String endpoints, String inForce, long decidedAt, String source) {
+    private record Mark(String definition, String endpoints, String inForce, long decidedAt, String source) implements Rival {
         private static final Pattern TEXT = Pattern.compile("(\\w*)/(\\w*)/(\\w*)(?:@(\\d{1,18}))?/(.*)");
 
         Mark(Offer rival, String inForce, long decidedAt) {
             this(rival.definitionHash(), rival.endpointsHash(), inForce, decidedAt, rival.source());
         }
 
-        /** Parses an element of {@link Rivals#waiting}. Returns nothing if that is the name of an application. */
-        static Stream<Mark> parse(String text) {
-            Matcher parts = TEXT.matcher(text);
-            if (!parts.matches()) {
-                return Stream.empty();
-            }
-            long decidedAt = parts.group(4) == null ? 0 : Long.parseLong(parts.group(4));
-            return Stream.of(new Mark(parts.group(1), parts.group(2), parts.group(3), decidedAt, parts.group(5)));
-        }
-
-        String text() {
+        @Override
+        public String text() {
             return String.join(
                     "/", definition, endpoints, decidedAt == 0 ? inForce : inForce + '@' + decidedAt, source);
         }
@@ -87,26 +112,41 @@ public record Rivals(
                 Stream.concat(earlier.stream(), other.earlier.stream()).toList());
     }
 
+    private Rivals with(Rival rival) {
+        return and(new Rivals(List.of(rival), List.of()));
+    }
+
+    boolean isWaiting(String application) {
+        return waiting.contains(new Named(application));
+    }
+
+    List<String> waitingApplications() {
+        return waiting.stream().filter(Named.class::isInstance).map(Rival::text).toList();
+    }
+
     Rivals withWaiting(String rival) {
-        return earlier.contains(rival) ? this : and(new Rivals(List.of(rival), List.of()));
+        return earlier.contains(rival) ? this : with(new Named(rival));
     }
 
     Rivals withEarlier(String rival) {
-        return waiting.contains(rival) ? this : and(new Rivals(List.of(), List.of(rival)));
+        return isWaiting(rival) ? this : and(new Rivals(List.of(), List.of(rival)));
     }
 
     /** Adds an offer that is left out because its filters differ from those of the offer in force. */
     Rivals withWaiting(Offer rival, Offer inForce, long decidedAt) {
         boolean hasRoom = marksOf(rival).count() < MAX_MARKS_PER_DEFINITION;
-        return hasRoom ? withWaiting(new Mark(rival, inForce.endpointsHash(), decidedAt).text()) : this;
+        return hasRoom ? with(new Mark(rival, inForce.endpointsHash(), decidedAt)) : this;
     }
 
     /** Adds an offer that is left out because it has another owner. */
     Rivals withForeign(Offer rival) {
-        return keepsOut(rival) ? this : withWaiting(new Mark(rival, "", 0).text());
+        return keepsOut(rival) ? this : with(new Mark(rival, "", 0));
     }
 
-    /** Whether all entries of an offer have a definition that was left out, whatever their address, version and source are now. */
+    /**
+     * Returns whether an offer has to stay out, because it was marked for its owner or all its entries have a marked
+     * definition. A change of address, version or source makes no difference.
+     */
     boolean keepsOut(Offer offer) {
         return !waiting.isEmpty()
                 && (isForeign(offer)
@@ -119,14 +159,19 @@ public record Rivals(
         return marksOf(offer).anyMatch(Mark::isForeign);
     }
 
-    /** The {@link RolloutState#decidedAt} at the time when an entry was left out; empty if it is not left out. */
+    /**
+     * Returns the latest {@link RolloutState#decidedAt} in the marks for an entry, or empty if the entry is not left
+     * out.
+     */
     OptionalLong leftOutAfter(Offer entry) {
         return waiting.isEmpty() || isAdoptedBy(entry)
                 ? OptionalLong.empty()
                 : marksOf(entry).mapToLong(Mark::decidedAt).max();
     }
 
-    /** Forgets the definitions whose version a person has asked for since they were left out. */
+    /**
+     * Returns a copy without the marks of definitions whose version an operator has asked for since they were left out.
+     */
     Rivals withoutAskedFor(Collection<Offer> entries, RolloutState decisions) {
         return without(mark -> !mark.isForeign()
                 && entries.stream()
@@ -134,13 +179,19 @@ public record Rivals(
                                 && mark.hasDefinitionOf(entry)));
     }
 
-    /** Whether the endpoints whose filters were in force now have a definition that was left out. */
+    /**
+     * Returns whether an offer shows that the endpoints whose filters were in force have switched to a marked
+     * definition.
+     */
     private boolean isAdoptedBy(Offer offer) {
         return !offer.endpoints().isEmpty()
                 && marksOf(offer).anyMatch(mark -> mark.inForce().equals(offer.endpointsHash()));
     }
 
-    /** Forgets the definitions that were adopted, and those that their sources have replaced and nobody else offers. */
+    /**
+     * Returns a copy without obsolete marks. A mark is obsolete if its definition was {@linkplain #isAdoptedBy
+     * adopted}, or if its source now offers another definition and nobody offers the marked one.
+     */
     Rivals withoutSettled(Collection<Offer> offers) {
         return without(mark -> {
             List<Offer> same = offers.stream().filter(mark::hasDefinitionOf).toList();
@@ -150,7 +201,7 @@ public record Rivals(
         });
     }
 
-    /** Forgets that the definition of an offer was left out. */
+    /** Returns a copy without the marks for the definition of an offer. */
     Rivals without(Offer offer) {
         return without(mark -> mark.hasDefinitionOf(offer));
     }
@@ -158,18 +209,20 @@ public record Rivals(
     private Rivals without(Predicate<Mark> ended) {
         return new Rivals(
                 waiting.stream()
-                        .filter(rival -> Mark.parse(rival).noneMatch(ended))
+                        .filter(rival -> !(rival instanceof Mark mark && ended.test(mark)))
                         .toList(),
                 earlier);
     }
 
     private Stream<Mark> marksOf(Offer offer) {
-        String prefix = offer.definitionHash() + '/';
-        return waiting.stream().filter(rival -> rival.startsWith(prefix)).flatMap(Mark::parse);
+        String definition = offer.definitionHash();
+        return waiting.stream()
+                .filter(rival -> rival instanceof Mark mark && mark.definition().equals(definition))
+                .map(Mark.class::cast);
     }
 
     int chars() {
-        return Stream.concat(waiting.stream(), earlier.stream())
+        return Stream.concat(waiting.stream().map(Rival::text), earlier.stream())
                 .mapToInt(String::length)
                 .sum();
     }

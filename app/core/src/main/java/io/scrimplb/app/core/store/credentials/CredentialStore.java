@@ -38,8 +38,13 @@ public final class CredentialStore implements Feature {
     /** After so long without an answer, it serves what it has. Clients wait meanwhile. */
     private static final Duration CATCH_UP_LIMIT = Duration.ofSeconds(5);
 
-    /** Begins the message that ends the answer to a digest. The digest of the sender's revocations follows. */
-    private static final String ANSWERED = "=";
+    /**
+     * A message with which two load balancers compare their tables.
+     *
+     * @param value the {@link CredentialTable#digest} in a question, and the {@link CredentialTable#revocationsDigest} in an answer
+     * @param isAnswer whether the sender has finished sending the entries that a question asked for
+     */
+    private record Digest(long value, boolean isAnswer) {}
 
     /** A machine that enrolls waits for this, and has five seconds in all. */
     private static final Duration STORE_WAIT = Duration.ofSeconds(2);
@@ -49,7 +54,7 @@ public final class CredentialStore implements Feature {
     private final CredentialTable table = new CredentialTable();
     private final Peers peers;
     private final Topic<Change> changes;
-    private final Topic<String> digests;
+    private final Topic<Digest> digests;
     private final Replicator<Change> replicator;
     private final SavedState file;
     private final Worker worker;
@@ -74,7 +79,7 @@ public final class CredentialStore implements Feature {
     public CredentialStore(Peers peers, Roster roster, SavedStates files, Worker worker, InstantSource clock) {
         this.peers = peers;
         this.changes = peers.topic("credentials", Change.CODEC);
-        this.digests = peers.topic("credentials-digest", Codec.TEXT);
+        this.digests = peers.topic("credentials-digest", Codec.of(Digest.class));
         this.replicator = new Replicator<>("credentials", Change.CODEC, peers, roster, worker);
         this.file = files.file("credentials.json", "after a restart, invitations and revocations are forgotten");
         this.worker = worker;
@@ -109,22 +114,18 @@ public final class CredentialStore implements Feature {
         return attempts.get() > 0 && !unanswered.isEmpty();
     }
 
-    private void answer(Member from, String digest) {
-        if (digest.equals(answered())) {
+    private void answer(Member from, Digest digest) {
+        if (digest.isAnswer() && digest.value() == table.revocationsDigest()) {
             unanswered.remove(from.id());
             return;
         }
-        if (!digest.equals(Long.toString(table.digest()))) {
+        if (digest.isAnswer() || digest.value() != table.digest()) {
             sendAll(List.of(from.id()));
         }
         // An answer is never answered. If its revocations differ from ours, the next comparison asks again.
-        if (!digest.startsWith(ANSWERED)) {
-            digests.send(from.id(), answered());
+        if (!digest.isAnswer()) {
+            digests.send(from.id(), new Digest(table.revocationsDigest(), true));
         }
-    }
-
-    private String answered() {
-        return ANSWERED + table.revocationsDigest();
     }
 
     /** A change that is left unanswered is sent again. */
@@ -142,7 +143,7 @@ public final class CredentialStore implements Feature {
         comparison.cancel();
         if (!peers.otherIds().isEmpty()) {
             var unused = merge(new Change(List.of(), Set.of()));
-            digests.broadcast(Long.toString(table.digest()));
+            digests.broadcast(new Digest(table.digest(), false));
             attempts.updateAndGet(left -> Math.max(0, left - 1));
             comparison = worker.after(isCatchingUp() ? RETRY : COMPARE, this::compare);
         }
