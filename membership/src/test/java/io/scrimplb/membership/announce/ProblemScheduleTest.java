@@ -46,7 +46,8 @@ final class ProblemScheduleTest {
         var message = new WireMessage.OwnProblems(new MemberProblems(
                 Collections.nCopies(
                         100, new MemberProblems.Entry("application", "a".repeat(64), "b".repeat(64), true, text)),
-                IntStream.range(0, 100).boxed().collect(Collectors.toMap(port -> port, port -> "c".repeat(5_000))), true));
+                IntStream.range(0, 100).boxed().collect(Collectors.toMap(port -> port, port -> "c".repeat(5_000))),
+                true));
         byte[] bytes = codec.encode(message);
         String entry = "{\"kind\":\"\",\"name\":\"\",\"endpoint\":\"\",\"message\":\"\"}";
         byte[] tooMany = ("{\"v\":1,\"type\":\"problems\",\"targets\":[],\"problems\":[" + entry

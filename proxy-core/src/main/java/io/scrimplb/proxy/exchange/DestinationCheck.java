@@ -44,7 +44,10 @@ final class DestinationCheck {
 
     private static final Duration QUESTION_TIMEOUT = Duration.ofSeconds(30);
 
-    /** Segments of the longest prefix under which a sibling is looked for. Each costs a look-up for every reading of a destination. */
+    /**
+     * Maximum number of segments in a {@linkplain #sitePrefixes site prefix}. Each prefix costs one route lookup per
+     * reading of a destination.
+     */
     private static final int MAX_PREFIX_SEGMENTS = 8;
 
     /**
@@ -138,7 +141,7 @@ final class DestinationCheck {
         return passed < filters.size() ? filters.get(passed++) : null;
     }
 
-    /** Bytes of heap whose number a client can choose. */
+    /** Returns the number of heap bytes held by this check that depend on the size of the request. */
     int keptBytes() {
         return forwarded.length();
     }
@@ -181,8 +184,9 @@ final class DestinationCheck {
     }
 
     /**
-     * The filters of the siblings that have a route for a path of the program. The whole site may be served under a prefix, so the path is
-     * also looked up below the parent directories of the requested path.
+     * Returns the filter chains of the siblings that have a route for {@code path}, which is a path as the program sees
+     * it. The whole site may be published under a prefix that a rewrite removes, so the path is also looked up under
+     * each {@linkplain #sitePrefixes site prefix}.
      */
     private List<FilterChain> siblings(RequestHead head, String path) {
         List<FilterChain> siblings = new ArrayList<>(0);
@@ -200,7 +204,10 @@ final class DestinationCheck {
         return siblings;
     }
 
-    /** The prefixes under which the whole site may be served, beginning with the empty one. A rewrite must be able to remove them. */
+    /**
+     * Returns the prefixes under which the whole site may be published: the empty prefix, and each parent directory of
+     * the requested path that is no longer than the longest prefix of a rewrite on this host.
+     */
     private List<String> sitePrefixes(RequestHead head) {
         int longest = routes.rewriteReach(head);
         List<String> prefixes = new ArrayList<>();
@@ -214,10 +221,11 @@ final class DestinationCheck {
     }
 
     /**
-     * Whether another application leads to the same program. That is unknown while either has no endpoint. It is then assumed if the other
-     * application's route lies inside this application's site.
+     * Returns whether another route belongs to a different application that leads to the same program. This cannot be
+     * determined while either application has no endpoint. The other application is then assumed to be a sibling if
+     * this application serves the root of the site.
      *
-     * @param ofSite the route for the root of that site
+     * @param ofSite the route for the root of the site in which {@code other} was found
      */
     private boolean isSibling(Route other, @Nullable Route ofSite) {
         if (isOwn(other)) {

@@ -117,7 +117,10 @@ final class FilterRunner extends ParsedRequest {
         go(false, Unpooled.EMPTY_BUFFER);
     }
 
-    /** Every request of a client passes here before any filter, condition or balancing policy reads its headers. */
+    /**
+     * Removes the identity headers that the sender may not supply. This runs before any filter, condition or balancing
+     * policy reads the request.
+     */
     private void removeIdentity() {
         ProxyTrust trust = snapshot().trust();
         Sender sender = Sender.CLIENT;
@@ -262,7 +265,8 @@ final class FilterRunner extends ParsedRequest {
         for (RequestFilter filter = check.next(); filter != null; filter = check.next()) {
             if (!passes(filter, FilterChain.EMPTY, 0)) {
                 if (held == null && reply != null && reply.cause() == null && reply.status() >= 500) {
-                    // The fixed answer of a closed path is no error of the application that has this route.
+                    // The 503 of a closed path must not count as an error of the application whose route the request
+                    // took.
                     route = null;
                 }
                 return false;

@@ -22,7 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A compiled {@link Condition}. Immutable. */
 final class ConditionMatcher {
-    /** A segment with this end is a script, which gets the rest of the path as an argument. */
+    /**
+     * A segment with this suffix is a script. The server runs it, and passes it the rest of the path as an argument.
+     */
     private static final String SCRIPT = ".php";
 
     private final Condition condition;
@@ -35,13 +37,21 @@ final class ConditionMatcher {
     private final Reading reading;
     private final boolean lenient;
 
-    /** How closely a request has to fit. */
+    /** How strictly a request is compared with the condition. */
     enum Reading {
-        /** Also in spellings that some applications take for the same. For the {@code when} of a filter that protects. */
+        /**
+         * Also matches spellings that some applications treat as equivalent, such as another case. Used for the
+         * {@code when} of a protecting filter.
+         */
         BROAD,
-        /** As it is written. A redirect from {@code /a} to {@code /a/} must not fit its own target. */
+        /**
+         * Does not match such spellings. Used for the {@code when} of other filters, so that a redirect from {@code /a}
+         * to {@code /a/} does not match its own target.
+         */
         LITERAL,
-        /** Only if every application sees it so. For {@code unless}. */
+        /**
+         * Matches only if every application would agree. Used for {@code unless}, which exempts requests from a filter.
+         */
         NARROW
     }
 
@@ -75,9 +85,10 @@ final class ConditionMatcher {
     }
 
     /**
-     * A path of the configuration in the form of {@link RequestPath#decoded}.
+     * Validates a configured path, and converts it to one character per byte for comparison with
+     * {@link RequestPath#decoded}.
      *
-     * @throws IllegalArgumentException if it is no valid prefix
+     * @throws IllegalArgumentException if it is not a valid path prefix
      */
     static String checkedPath(String configured) {
         String fault = PathPrefix.fault(configured);
@@ -88,10 +99,10 @@ final class ConditionMatcher {
     }
 
     /**
-     * The same condition for other paths.
+     * Returns a copy of this condition with different prefixes and exact paths.
      *
-     * @param change returns the replacement of a prefix or an exact path, or null to leave it out
-     * @return null if the condition names no paths, or if none is left
+     * @param change returns the replacement for a prefix or an exact path, or null to drop it
+     * @return null if the condition has no paths, or if all its prefixes or all its exact paths were dropped
      */
     @Nullable
     ConditionMatcher withPaths(Function<String, @Nullable String> change) {
@@ -109,19 +120,19 @@ final class ConditionMatcher {
     }
 
     /**
-     * Whether it fits a connection whose bytes are not read.
+     * Returns whether the condition matches a connection that is forwarded without being parsed as HTTP.
      *
-     * @param host the name that the client asks for; empty for none
+     * @param host the server name that the client asks for, or empty if there is none
      */
     boolean fitsConnection(InetAddress client, String host) {
         return !condition.needsHttp() && fitsHost(host) && clients.contains(client);
     }
 
     /**
-     * The first part of the condition, other than the prefixes and exact paths, that a request does not fit.
+     * Compares a request with all parts of the condition except its prefixes and exact paths.
      *
-     * @param trusted whether the request's forwarding headers count
-     * @return its key in the configuration; null if all fit
+     * @param trusted whether the request's forwarding headers can be believed
+     * @return the configuration key of the first part that does not match, or null if all match
      */
     @Nullable
     String mismatch(RequestHead head, InetAddress client, boolean trusted, RequestPath path) {
@@ -142,7 +153,10 @@ final class ConditionMatcher {
         return fitsSuffix(path) ? null : "suffixes";
     }
 
-    /** The key of the prefixes or exact paths if one {@linkplain RequestPath#anyReading reading} of a path does not fit them; else null. */
+    /**
+     * Compares one {@linkplain RequestPath#anyReading reading} of a path with the prefixes and exact paths. Returns the
+     * configuration key that does not match, or null if both match.
+     */
     @Nullable
     String mismatch(String path) {
         if (!fitsPrefix(path)) {
@@ -155,7 +169,10 @@ final class ConditionMatcher {
         return mismatch(path) == null;
     }
 
-    /** Whether an {@linkplain RequestPath#aliases alias} of a path fits the prefixes and exact paths. Only protection covers aliases. */
+    /**
+     * Returns whether an {@linkplain RequestPath#aliases alias} of a path matches the prefixes and exact paths. Only a
+     * {@link Reading#BROAD} condition considers aliases.
+     */
     boolean fitsAlias(RequestPath path, int reach) {
         if (!lenient || (prefixes.isEmpty() && exactPaths.isEmpty())) {
             return false;
@@ -177,12 +194,16 @@ final class ConditionMatcher {
         return condition.readsPath();
     }
 
-    /** Whether it names methods, and GET is not among them. */
+    /** Returns whether the condition is restricted to methods other than GET. */
     boolean excludesGet() {
         return !condition.methods().isEmpty() && !condition.methods().contains("GET");
     }
 
-    /** If programs disagree about a suffix, the filter applies, so that a name such as {@code a.css;v=1} is not refused. */
+    /**
+     * Returns whether a path has one of the suffixes. If applications disagree about that, the result is the one that
+     * makes the filter apply: true for {@code when}, and false for {@code unless}. A name such as {@code a.css;v=1}
+     * therefore need not be refused as ambiguous.
+     */
     boolean fitsSuffix(RequestPath path) {
         if (suffixes.isEmpty()) {
             return true;
@@ -194,7 +215,8 @@ final class ConditionMatcher {
         if (anyNameHasSuffix(path.fullyDecoded(), colonEndsName)) {
             return true;
         }
-        // Decoding hides a suffix only if it begins with a digit of an escape, as "db" does in "a%25db".
+        // Decoding can hide a suffix only if the suffix begins with a hexadecimal digit. For example, "a%25db" ends
+        // with "db", but its fully decoded form does not.
         return path.text().indexOf('%') >= 0
                 && suffixes.stream().anyMatch(suffix -> HexFormat.isHexDigit(suffix.charAt(0)))
                 && path.anyReading(path.text().length(), other -> anyNameHasSuffix(other, colonEndsName));
@@ -211,7 +233,10 @@ final class ConditionMatcher {
                         && hasSuffixAt(path.text(), path.text().length());
     }
 
-    /** Whether some program may find the name of the resource before the end of a fully decoded path. */
+    /**
+     * Returns whether some application may ignore the end of a fully decoded path when it determines which file is
+     * requested.
+     */
     private static boolean mayEndEarlier(String path) {
         byte[] bytes = path.getBytes(ISO_8859_1);
         for (int i = 0; i < bytes.length; i++) {
@@ -226,7 +251,10 @@ final class ConditionMatcher {
         return false;
     }
 
-    /** The resource is the first script in the path, or else the last segment. */
+    /**
+     * Returns whether the requested file has one of the suffixes. That file is the first script in the path, or else
+     * the last segment.
+     */
     private boolean resourceHasSuffix(String path) {
         int script = path.toLowerCase(Locale.ROOT).indexOf(SCRIPT + "/");
         return hasSuffixAt(path, script < 0 ? path.length() : script + SCRIPT.length());
@@ -234,7 +262,8 @@ final class ConditionMatcher {
 
     private boolean anyNameHasSuffix(String path, boolean colonEndsName) {
         int start = 0;
-        // The end of the current name without the blanks, and for protection the dots, that some programs ignore.
+        // The end of the current name, excluding trailing blanks, which some applications ignore. A BROAD condition
+        // also excludes trailing dots.
         int end = 0;
         byte[] bytes = path.getBytes(ISO_8859_1);
         for (int i = 0; i <= bytes.length; i++) {
@@ -342,7 +371,7 @@ final class ConditionMatcher {
         return false;
     }
 
-    /** A value in {@code unless} may be a secret, so the time does not tell how much of it is right. */
+    /** A value in {@code unless} may be a secret, so it is compared in constant time. */
     private boolean beginsWith(String sent, String value, int length) {
         if (lenient) {
             return sent.regionMatches(true, 0, value, 0, length);

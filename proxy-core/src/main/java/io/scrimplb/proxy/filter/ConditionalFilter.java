@@ -12,8 +12,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies a filter to the requests that its {@link ConditionalSpec} selects. A filter that protects is also asked about the destination of
- * a request, which is the path after a rewrite, or the file that answers.
+ * Applies a filter to the requests that match the {@code when} and none of the {@code unless} conditions of its
+ * {@link ConditionalSpec}.
+ *
+ * <p>The conditions of a protecting filter are also evaluated for the <em>destination</em> of a request, which is the
+ * path after a rewrite, or the index or fallback file that answers. Otherwise, an open path could lead to protected
+ * content.
  */
 final class ConditionalFilter implements RequestFilter {
     /** Refuses a request if programs disagree about whether its path selects the filter. */
@@ -36,9 +40,11 @@ final class ConditionalFilter implements RequestFilter {
     private record Rule(ConditionMatcher when, List<ConditionMatcher> unless) {}
 
     /**
-     * @param action what to do with the request; null to skip the filter
-     * @param reason for people; if the filter is skipped, the key of {@code when} that does not fit, or the number of the {@code unless}
-     *     that does
+     * The result of evaluating the conditions for a request.
+     *
+     * @param action the filter to run, or null if the filter is skipped
+     * @param reason an explanation for {@code scrimp explain}. If the filter is skipped, it is the key of {@code when}
+     *     that does not match, or the {@code Integer} index of the {@code unless} condition that does
      */
     private record Verdict(@Nullable RequestFilter action, Object reason) {
         @Override
@@ -52,9 +58,9 @@ final class ConditionalFilter implements RequestFilter {
     }
 
     /**
-     * A filter of the same application that replaces a prefix of the path.
+     * A rewrite in the same application that replaces a prefix of the path.
      *
-     * @param ofAllPaths whether it moves the whole application, and not only the paths that a condition selects
+     * @param ofAllPaths whether it applies to the whole application, rather than only to paths that a condition selects
      */
     record PrefixRewrite(RewriteFilter filter, boolean ofAllPaths) {}
 
@@ -73,15 +79,17 @@ final class ConditionalFilter implements RequestFilter {
         if (protects) {
             forDestination.add(new Rule(written.when, exceptionsAfter(rewrites)));
         }
-        // A header may grant something, so a filter that only sets headers is not extended to further paths.
+        // A filter that only sets headers is not extended to rewritten paths, because a header may grant a privilege.
         if (spec.filter().protection() != Protection.NONE) {
             rewrites.forEach(rewrite -> addRuleAfter(rewrite.filter()));
         }
     }
 
     /**
-     * An exception for {@code /sync/api} also covers the destination {@code /api} if the whole application is served under {@code /sync}.
-     * A rewrite of only some paths gets no such treatment, because it could lead from an open path to a protected one.
+     * Returns the {@code unless} conditions for destinations. If the whole application is published under
+     * {@code /sync}, an exception for {@code /sync/api} also covers the destination {@code /api}. Exceptions are not
+     * carried through a rewrite that applies only to some paths, because such a rewrite could lead from an open path to
+     * a protected one.
      */
     private List<ConditionMatcher> exceptionsAfter(List<PrefixRewrite> rewrites) {
         Stream<ConditionMatcher> moved = rewrites.stream()
@@ -96,8 +104,9 @@ final class ConditionalFilter implements RequestFilter {
     }
 
     /**
-     * If {@code /a/admin} is protected and is rewritten to {@code /admin}, every other way to {@code /admin} is protected too. A path that
-     * is rewritten to the root is left out, because it is just a second entrance to the whole application.
+     * Adds a rule that protects the paths to which a rewrite maps the protected ones. If {@code /a/admin} is protected
+     * and is rewritten to {@code /admin}, every other way to reach {@code /admin} is protected too. A path that is
+     * rewritten to the root is not followed, because it is merely a second entrance to the whole application.
      */
     private void addRuleAfter(RewriteFilter rewrite) {
         ConditionMatcher when = written.when.withPaths(path -> {
@@ -153,7 +162,10 @@ final class ConditionalFilter implements RequestFilter {
         return judge(request).equals(applies);
     }
 
-    /** What to do with a request that leads to a destination; null for nothing. Only for a filter that protects. */
+    /**
+     * Returns the filter to run for a request that leads to {@code destination}, or null if none is needed. Always null
+     * unless this filter protects.
+     */
     @Nullable
     RequestFilter forDestination(ParsedRequest request, RequestPath destination) {
         RequestFilter found = null;
@@ -168,13 +180,13 @@ final class ConditionalFilter implements RequestFilter {
         return found;
     }
 
-    /** The filter if it applies to a request of the proxy itself; else null. */
+    /** Returns the wrapped filter if it applies to a request that the proxy itself makes, or else null. */
     @Nullable
     RequestFilter forOwnRequest(RequestHead head, InetAddress client) {
         return judge(written, head, client, false, head.path()).equals(applies) ? filter : null;
     }
 
-    /** The filter if it applies to a connection whose bytes are not read; else null. */
+    /** Returns the wrapped filter if it applies to a connection that is not parsed as HTTP, or else null. */
     @Nullable
     RequestFilter forConnection(InetAddress client, String host) {
         return written.when.fitsConnection(client, host)
@@ -183,7 +195,7 @@ final class ConditionalFilter implements RequestFilter {
                 : null;
     }
 
-    /** The filter if it may apply to requests for a host; else null. */
+    /** Returns the wrapped filter if it may apply to some requests for a host, or else null. */
     @Nullable
     RequestFilter forHost(String host) {
         return written.when.fitsHost(host)
@@ -202,7 +214,8 @@ final class ConditionalFilter implements RequestFilter {
         if (mismatch != null) {
             return new Verdict(null, mismatch);
         }
-        // For each exception, its verdict if only its paths remain to be compared.
+        // For each unless condition, the verdict that results if its paths match too. It stays null if the condition
+        // cannot exempt this request.
         @Nullable Verdict[] exemptions = new Verdict[rule.unless.size()];
         int reach = rule.when.reach(path);
         for (int i = 0; i < exemptions.length; i++) {

@@ -32,22 +32,34 @@ import org.jspecify.annotations.Nullable;
 
 /** Filters in the order in which they are applied. Immutable. */
 public final class FilterChain {
-    /** Headers that the filters of a route may change. Each costs time for every request, and members with join tokens choose them. */
+    /**
+     * Maximum number of header changes in the filters of one route. Each change costs time on every request, and
+     * tenants can configure them.
+     */
     static final int MAX_HEADER_EDITS = 100;
 
-    /** The same for the conditions, each {@code when} and each entry of {@code unless}. */
+    /**
+     * Maximum number of conditions in the filters of one route. Each {@code when} and each entry of {@code unless}
+     * counts as one.
+     */
     static final int MAX_CONDITIONS = 128;
 
-    /** The same for their suffixes, which are compared with every segment of a path. */
+    /** Maximum number of suffixes in those conditions. Each suffix is compared with every segment of a path. */
     static final int MAX_SUFFIXES = 128;
 
     /** Limit for the number of protected paths times the number of rewrites, because each path is followed through each rewrite. */
     static final int MAX_REWRITTEN_PATHS = 4096;
 
-    /** What remains for a request that has passed all filters of its route. A route without filters has null instead. */
+    /**
+     * The remaining filters of a request that has passed all filters of its route. A route without filters has a null
+     * chain, not this one.
+     */
     public static final FilterChain EMPTY = new FilterChain(List.of(), List.of(), List.of());
 
-    /** Stands for each answer that closes a path. Its status and text do not matter to the application. */
+    /**
+     * Represents every {@code respond} filter that blocks a path when chains are compared, because its status and text
+     * make no difference to the protection.
+     */
     private static final FilterSpec CLOSED = new RespondSpec(403, "", RespondSpec.PLAIN_TEXT, "");
 
     private final RequestFilter[] filters;
@@ -55,7 +67,10 @@ public final class FilterChain {
     /** The filters of a route by their specs, without their conditions, so that they keep their state when others change. */
     private final Map<FilterSpec, List<RequestFilter>> bySpec = new HashMap<>();
 
-    /** What an application relies on: the specs that decide about access, and the names of the headers that clients cannot send. */
+    /**
+     * The protection that the application may rely on: the specs that control access, and the names of the request
+     * headers that are replaced or removed.
+     */
     private final Set<Object> protection = new HashSet<>();
 
     /** The filters that protect only some paths. */
@@ -74,8 +89,7 @@ public final class FilterChain {
         for (int i = 0; i < specs.size(); i++) {
             FilterSpec spec = specs.get(i);
             RequestFilter filter = filters.get(i);
-            bySpec.computeIfAbsent(spec, first -> new ArrayList<>(1))
-                    .add(filter instanceof ConditionalFilter conditional ? conditional.wrapped() : filter);
+            bySpec.computeIfAbsent(spec, first -> new ArrayList<>(1)).add(unconditional(filter));
             spec.replacedHeaders().forEach(name -> protection.add(name.toLowerCase(Locale.ROOT)));
             if (spec.protection() == FilterSpec.Protection.ACCESS) {
                 protection.add(spec.map(inner -> inner instanceof RespondSpec ? CLOSED : inner));
@@ -147,7 +161,9 @@ public final class FilterChain {
         return filters.isEmpty() ? null : new FilterChain(filters, ordered, rewrites);
     }
 
-    /** Tells equal filters apart, in the same way at all load balancers. */
+    /**
+     * Returns an identifier that distinguishes equal filters from each other, and is the same on all load balancers.
+     */
     private static String place(String application, int index, FilterSpec spec) {
         String place = application + " " + index;
         return spec instanceof ConditionalSpec conditional ? place + conditional.when() + conditional.unless() : place;
@@ -174,7 +190,10 @@ public final class FilterChain {
                         || conditional.unless().stream().anyMatch(Condition::readsPath));
     }
 
-    /** An answer must not skip a filter that protects or limits, whoever has added that one. */
+    /**
+     * Orders {@code respond} and then {@code rewrite} after all other filters, so that a fixed response cannot bypass a
+     * filter that protects or limits.
+     */
     private static int phase(FilterSpec spec) {
         return spec.unconditional() instanceof RespondSpec ? 1 : spec.unconditional() instanceof RewriteSpec ? 2 : 0;
     }
@@ -324,8 +343,7 @@ public final class FilterChain {
     /** Applies the rewrites and no other filter, to find out where a request would go. Returns the reply if a rewrite has one. */
     public @Nullable LocalReply applyRewrites(ParsedRequest request) {
         for (RequestFilter each : filters) {
-            RequestFilter filter = each instanceof ConditionalFilter conditional ? conditional.wrapped() : each;
-            LocalReply reply = filter instanceof RewriteFilter ? each.apply(request) : null;
+            LocalReply reply = unconditional(each) instanceof RewriteFilter ? each.apply(request) : null;
             if (reply != null) {
                 return reply;
             }
@@ -333,7 +351,10 @@ public final class FilterChain {
         return null;
     }
 
-    /** Whether a filter may replace the prefix of one decoded path so that it becomes another. Ignores case. */
+    /**
+     * Returns whether a rewrite may turn the decoded path {@code from} into {@code to} by replacing its prefix. Case is
+     * ignored.
+     */
     public boolean mayRewrite(String from, String to) {
         return rewrites.stream().anyMatch(rewrite -> rewrite.filter().mayRewrite(from, to));
     }
@@ -352,7 +373,7 @@ public final class FilterChain {
         return !accessProtection.isEmpty();
     }
 
-    /** Whether it depends on the path whether a filter that protects is applied. */
+    /** Returns whether any protecting filter applies only to some paths. */
     public boolean protectsSomePaths() {
         return !pathProtection.isEmpty();
     }
@@ -367,7 +388,10 @@ public final class FilterChain {
         }
     }
 
-    /** Adds the filters that decide about access to a destination, for a request that has taken the route of another application. */
+    /**
+     * Adds the access filters that apply to {@code destination}, for a request that reaches it through the route of
+     * another application.
+     */
     public void addAccessProtection(ParsedRequest request, RequestPath destination, List<RequestFilter> to) {
         for (RequestFilter each : accessProtection) {
             RequestFilter filter = each instanceof ConditionalFilter conditional
@@ -389,7 +413,10 @@ public final class FilterChain {
         return null;
     }
 
-    /** Adds what the filters change in the header of a request of the proxy itself. Its path stays. */
+    /**
+     * Applies the header changes and the host rewrite of the filters to a request that the proxy itself makes. The path
+     * is not rewritten.
+     */
     public void editRequest(RequestHead head, InetAddress client, HeaderEdits edits, RewrittenTarget target) {
         for (RequestFilter each : filters) {
             RequestFilter filter =
@@ -405,11 +432,14 @@ public final class FilterChain {
 
     public void forEachRateLimit(Consumer<RateLimit> action) {
         for (RequestFilter each : filters) {
-            RequestFilter filter = each instanceof ConditionalFilter conditional ? conditional.wrapped() : each;
-            if (filter instanceof RateLimitFilter limiting) {
+            if (unconditional(each) instanceof RateLimitFilter limiting) {
                 action.accept(limiting.limit());
             }
         }
+    }
+
+    private static RequestFilter unconditional(RequestFilter filter) {
+        return filter instanceof ConditionalFilter conditional ? conditional.wrapped() : filter;
     }
 
     public int size() {

@@ -12,31 +12,45 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restricts an OPTIONS request that is exempt from a login only because of its method. A CORS preflight carries no credentials, so it has to
- * pass, but anybody can send one, and many programs answer OPTIONS as they answer GET. A preflight needs only a status and a few headers
- * (Fetch Standard, 3.2). So the application gets no query, body or credentials, and the client gets nothing else of the response.
- * The path has to stay, because applications choose their CORS headers by it.
+ * Restricts an OPTIONS request that is exempt from a login only because of its method.
+ *
+ * <p>A CORS preflight carries no credentials, so it has to be let through. However, anybody can send one, and many
+ * applications answer OPTIONS with the same page as GET. A browser needs only the status and a few headers (Fetch
+ * Standard, 3.2), so the rest of the response is withheld, and the application gets no query, body or credentials. The
+ * path is kept, because applications choose their CORS headers by path.
  */
 final class Preflight implements RequestFilter {
     static final Preflight FILTER = new Preflight();
 
     private static final String CORS_HEADERS = "access-control-";
 
-    /** The other headers that pass. WebDAV clients also send OPTIONS before they log in. */
+    /**
+     * Response headers that are kept in addition to the CORS headers. Some are for WebDAV clients, which also send
+     * OPTIONS before they log in.
+     */
     private static final Set<String> KEPT_HEADERS = Set.of("vary", "allow", "dav", "ms-author-via", "date");
 
-    /** The body of a partial response could not be dropped, and the other headers would turn the request into another method. */
+    /**
+     * Removes {@code Range}, because the body of a partial response cannot be dropped, and the headers that override
+     * the request method.
+     */
     private static final List<HeaderEdit> REQUEST_EDITS = Stream.of(
                     "Range", "X-HTTP-Method-Override", "X-HTTP-Method", "X-Method-Override")
             .map(HeaderEdit::remove)
             .toList();
 
-    /** A browser sends none of these in a preflight. Without them, a session in the application cannot take the place of the login. */
+    /**
+     * Browsers never send these headers in a preflight. They are removed so that a session with the application cannot
+     * be used to bypass the login.
+     */
     private static final List<String> CREDENTIALS = List.of("cookie", "authorization");
 
     private Preflight() {}
 
-    /** Whether an OPTIONS request can be restricted. The response to an upgrade passes no stage. */
+    /**
+     * Returns whether an OPTIONS request can be restricted. It must have no body, and must not ask for an upgrade,
+     * because the response to an upgrade bypasses the response stages.
+     */
     static boolean canRestrict(RequestHead head) {
         return !head.upgrade && !head.lines.chunked && head.lines.contentLength <= 0;
     }

@@ -19,15 +19,15 @@ final class RewriteFilter implements RequestFilter {
     /** Characters of a path that need no percent-encoding (RFC 3986, 3.3), besides the unreserved ones. */
     private static final String UNENCODED = "/!$&'()*+,=:@";
 
-    /** Each {@link RequestPath#bare}, the longest first. */
+    /** The prefixes to replace, without trailing slashes and sorted with the longest first. */
     private final List<String> prefixes;
 
     private final boolean whole;
 
-    /** Percent-encoded; empty to keep the path. */
+    /** The new path or prefix, percent-encoded. It is empty if the path is not rewritten. */
     private final String path;
 
-    /** The {@link #path}, decoded and {@link RequestPath#bare}. */
+    /** The {@link #path}, decoded and without a trailing slash. */
     private final String newPrefix;
 
     private final String host;
@@ -61,14 +61,20 @@ final class RewriteFilter implements RequestFilter {
         return !path.isEmpty();
     }
 
-    /** What a decoded path becomes; null if it has none of the prefixes. The root is empty if the path has no slash at its end. */
+    /**
+     * Returns a decoded path with its prefix replaced, or null if it has none of the prefixes. The result is empty if
+     * the path equals a prefix that is rewritten to the root.
+     */
     @Nullable
     String replacePrefix(String decoded) {
         String prefix = prefixOf(decoded);
         return prefix == null ? null : newPrefix + decoded.substring(prefix.length());
     }
 
-    /** A decoded path under each of the prefixes. All of them are rewritten to the same path. */
+    /**
+     * Returns all paths that are rewritten to the same result as a decoded path, one for each prefix. The stream is
+     * empty if the path has none of the prefixes.
+     */
     Stream<String> underEachPrefix(String decoded) {
         String prefix = prefixOf(decoded);
         return prefix == null
@@ -76,7 +82,7 @@ final class RewriteFilter implements RequestFilter {
                 : prefixes.stream().map(other -> other + decoded.substring(prefix.length()));
     }
 
-    /** Empty if it keeps the host. */
+    /** Returns the new host, or an empty string if the host is not rewritten. */
     String host() {
         return host;
     }
@@ -117,13 +123,14 @@ final class RewriteFilter implements RequestFilter {
         }
         String rest = after(asked.text(), prefix);
         if (rest.isEmpty() && path.endsWith("/") && isForPage(head)) {
-            // Relative links of the page would leave the prefix.
+            // Redirect to the path with a trailing slash. Otherwise, relative links in the page would point outside the
+            // prefix.
             return LocalReply.of(308)
                     .withHeader("Location", encoded(prefix) + "/" + head.text(head.pathEnd, head.targetEnd));
         }
         String inside = RequestPath.bare(path);
         RequestPath rewritten = RequestPath.of(rest.isEmpty() ? path : inside + rest);
-        // No program may find a way out of the new prefix.
+        // Refuse a path that some application would resolve to a place outside the new prefix.
         int reach = rewritten.reach(List.of(newPrefix));
         if (rewritten.anyReading(reach, reading -> !RequestPath.isWithin(reading, newPrefix, false))) {
             return RequestPath.AMBIGUOUS;
@@ -148,7 +155,7 @@ final class RewriteFilter implements RequestFilter {
                         && to.equalsIgnoreCase(newPrefix + from.substring(prefix.length())));
     }
 
-    /** Other clients often follow no redirect. */
+    /** Returns whether a request may be a browser's request for a page. Other clients often do not follow redirects. */
     private static boolean isForPage(RequestHead head) {
         return (head.methodIs("GET") || head.methodIs("HEAD")) && !head.upgrade;
     }
@@ -162,7 +169,10 @@ final class RewriteFilter implements RequestFilter {
         return null;
     }
 
-    /** The undecoded rest of a path that all programs read as being within a prefix: empty, or with a slash in front. */
+    /**
+     * Returns the part of an encoded path that follows a decoded prefix. The result is empty or begins with a slash.
+     * Every reading of the path must lie within the prefix.
+     */
     private static String after(String text, String prefix) {
         int at = 0;
         for (int i = 0; i < prefix.length(); i++) {

@@ -3,9 +3,11 @@ package io.scrimplb.proxy.http;
 import io.netty.buffer.ByteBuf;
 
 /**
- * What an HTTP/1.1 server makes of a request's body if the application does not read it. Simple servers, such as Python's {@code http.server},
- * parse such a body as the next request, which has then passed no filter (RFC 9112, 9.3). They close the connection if it does not begin with
- * a method, so only the first bytes matter.
+ * Classifies a request body by whether a server could mistake it for a request.
+ *
+ * <p>If the application does not read the body, simple HTTP/1.1 servers such as Python's {@code http.server} parse it
+ * as the next request on the connection (RFC 9112, 9.3). That request would have passed no filter. Such servers close
+ * the connection unless the body begins with a method, so only its first bytes matter.
  */
 public enum BodyStart {
     /** The first bytes have not arrived yet. */
@@ -17,7 +19,7 @@ public enum BodyStart {
     /** It begins with a word in capital letters, or too little has arrived to rule that out. */
     LIKE_A_REQUEST;
 
-    /** More than any method with some empty lines before it. */
+    /** Number of bytes to inspect. This is enough for any method name, even after a few empty lines. */
     private static final int INSPECTED_BYTES = 64;
 
     /**

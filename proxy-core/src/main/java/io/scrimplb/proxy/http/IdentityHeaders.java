@@ -20,8 +20,9 @@ public final class IdentityHeaders {
         CLIENT,
 
         /**
-         * A parent in a tree of load balancers. It may send the well-known headers, because it has removed them from the client's request.
-         * It does not know the additional headers of this load balancer, and so passes on what the client has written there.
+         * A parent in a tree of load balancers. It may send the well-known headers, because it has already removed them
+         * from the client's request. It may not send the headers that were configured only on this load balancer,
+         * because it does not know them and would pass on a client's values.
          */
         PARENT,
 
@@ -84,8 +85,8 @@ public final class IdentityHeaders {
             "X-Ssl-Client-Verify");
 
     /**
-     * Some frameworks route by these, so that an open path would lead to a protected one (CVE-2018-14773). The first one is how the proxy
-     * talks to a file server or to a child in a tree.
+     * Headers that override the request path. Some frameworks route by them, so an open path could lead to a protected
+     * one (CVE-2018-14773). The first is the proxy's own header for file servers and for children in a tree.
      */
     private static final List<String> PATH = List.of(
             LocalContent.FILE_HEADER,

@@ -15,42 +15,65 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The path of a request, without its query. Routes, filters and the file server all read paths through this class.
+ * The path of a request, without its query. Routes, filters and the file server all interpret paths through this class.
  *
- * <p>Wherever a route or a filter depends on the path, the application gets the {@linkplain #normalised normalised} form that was checked.
- * Reserved characters stay encoded in that form, and programs still disagree about them: Tomcat reads {@code ..;} as the parent directory,
- * Node reads a backslash as a slash, and some frameworks decode twice. A decision is therefore safe only if it holds for {@linkplain
- * #anyReading every reading}. Protection reaches further: it ignores case, and also covers the {@linkplain #aliases aliases} of a path.
+ * <p>Applications disagree about what a path means: Tomcat reads {@code ..;} as the parent directory, Node reads a
+ * backslash as a slash, and some frameworks decode twice. An attacker can use such a difference to pass a rule with a
+ * path that the application then understands as a protected one. This class therefore provides several views of a path:
  *
- * <p>In all strings of this class, one character stands for one byte. A path belongs to one request, and is used by one thread at a time.
+ * <ul>
+ *   <li>The {@linkplain #normalised normalised} form is what the application gets whenever a route or a filter depends
+ *       on the path. Reserved characters stay encoded in it, so applications can still disagree about them.
+ *   <li>A <em>reading</em> is one way in which some application may understand the path. For example, the readings of
+ *       {@code /a/..;/b} include {@code /b}. A routing or filtering decision is safe only if it is the same for
+ *       {@linkplain #anyReading every reading}; otherwise the request is refused as {@link #AMBIGUOUS}.
+ *   <li>An {@linkplain #aliases alias} is another name for the same resource, such as {@code /admin} for
+ *       {@code /index.php/admin}. Aliases matter only to filters that protect a path.
+ * </ul>
+ *
+ * <p>Finding all readings of a long path is expensive, and a rule usually looks only at its start. Callers therefore
+ * pass a {@linkplain #reach reach}, which is the number of leading bytes that their rules compare.
+ *
+ * <p>In the strings of this class, each character stands for one byte, unless a method says otherwise. An instance
+ * belongs to one request, and must be used by one thread at a time.
  */
 public final class RequestPath {
-    /** Also stands for the target {@code *} and for a target without a path. */
+    /** The path {@code /}. It is also used for the request target {@code *} and for a target without a path. */
     public static final RequestPath ROOT = new RequestPath("/");
 
     /** The reply if the readings of a path would select different routes or filters. */
     public static final LocalReply AMBIGUOUS = LocalReply.ambiguousPath(
             "servers read this path in different ways; remove semicolons, backslashes and unnecessary percent-encoding from it");
 
-    /** A path with more readings counts as ambiguous. A file name that contains every punctuation mark has about 30. */
+    /**
+     * A path with more readings than this is treated as ambiguous. For comparison, a file name that contains every
+     * punctuation mark has about 30.
+     */
     private static final int MAX_READINGS = 64;
 
     /**
-     * A path also counts as ambiguous if checking it takes more work than this, so that a crafted path cannot occupy an event loop. Each
-     * pass over a reading counts the {@link #cost} of that reading, after it has been {@linkplain #shorten shortened}.
+     * Limits the work of one search for readings, so that a crafted path cannot occupy an event loop. A path that needs
+     * more is treated as ambiguous. Each pass over a {@linkplain #shorten shortened} reading adds its {@link #cost} to
+     * the work.
      */
     private static final int MAX_WORK = 32 * 1024;
 
-    /** Passes over each reading for shortening it, choosing its steps, finding its aliases and comparing it with rules. Each step adds one more. */
+    /**
+     * Number of passes that each reading is charged for shortening it, selecting its steps, finding its aliases and
+     * comparing it with rules. Each step that is applied to it is charged as one more pass.
+     */
     private static final int PASSES_PER_READING = 3;
 
-    /** A longer reading would exceed {@link #MAX_WORK} together with the readings that it leads to. */
+    /**
+     * Maximum length of a shortened path. A longer one, together with the readings derived from it, would exceed
+     * {@link #MAX_WORK}.
+     */
     private static final int MAX_READING_BYTES = MAX_WORK / 16;
 
     /** PHP frameworks also serve each of their pages below this script, so that {@code /index.php/admin} is {@code /admin}. */
     private static final String FRONT_CONTROLLER = "/index.php/";
 
-    // Several loops run over the whole of a long path, so they look up what a byte means.
+    // Lookup tables, indexed by byte value, for the loops that scan a whole path.
     private static final boolean[] SEPARATORS = new boolean[256];
     private static final int[] HEX_DIGITS = new int[256];
 
@@ -61,16 +84,21 @@ public final class RequestPath {
         }
     }
 
-    /** No more of the {@link #beginning} is determined. A rule that agrees with so many bytes is compared with each reading. */
+    /**
+     * Maximum length of the {@link #beginning}. A configured path that matches this many bytes is compared with every
+     * reading.
+     */
     private static final int MAX_BEGINNING_BYTES = 256;
 
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
     /**
-     * One thing that programs do to a path. This class is not loaded before the first path that is not plain.
+     * A transformation that some applications apply to a path, such as decoding it. The steps are in a class of their
+     * own so that they are not loaded until a path that is not {@linkplain #isPlain(byte[], int, int) plain} arrives.
      *
-     * @param triggers it changes only a path that has one of these characters. A slash or a dot counts only directly after a slash
-     * @param edit changes the bytes of a path in place, and returns their new number
+     * @param triggers the step can change a path only if the path contains one of these characters. A slash or a dot
+     *     counts only if it directly follows a slash
+     * @param edit transforms the bytes of a path in place, and returns the new length
      */
     private record Step(String triggers, ToIntFunction<byte[]> edit) {
         private static final String BLANKS =
@@ -83,7 +111,10 @@ public final class RequestPath {
                 // Windows takes //server/share for the root of a network share, and ends it with a slash.
                 new Step("/", RequestPath::completeShare));
 
-        /** A reading is the result of any number of these steps and of those {@linkplain #FOR_HOST for a host}, in any order. */
+        /**
+         * The steps for any path. A reading results from applying these steps and {@link #FOR_HOST} any number of
+         * times, in any order.
+         */
         static final List<Step> GENERAL = List.of(
                 new Step("%", path -> decode(path, b -> true)),
                 // Jetty and Spring leave encoded slashes alone.
@@ -93,11 +124,11 @@ public final class RequestPath {
                 // Servlet containers remove parameters, and some routers stop at the first one.
                 new Step(";", RequestPath::removeParameters),
                 new Step(";", path -> indexOf(path, ';', 0)),
-                // Windows and the URL Standard.
+                // Windows and parsers that follow the URL Standard treat a backslash as a slash.
                 new Step("\\", RequestPath::replaceBackslashes),
                 // A URL parser may find a query or a fragment in the path. A C string ends at a NUL.
                 new Step("?#\0", RequestPath::removeQuery),
-                // Windows and older versions of Spring.
+                // Windows and older versions of Spring ignore white space around a segment.
                 new Step(BLANKS, RequestPath::trimSegments),
                 // Old decoders accept overlong UTF-8, such as %c0%af for a slash.
                 new Step("\u00c0\u00c1\u00e0\u00f0", RequestPath::shortenUtf8));
@@ -105,7 +136,8 @@ public final class RequestPath {
 
     private final String text;
 
-    // Computed on first use. Threads may race to do so for ROOT, because its results are equal and immutable.
+    // The following fields are computed on first use. Only ROOT is shared between threads, and a race is harmless
+    // there, because every thread computes the same immutable values.
     private @Nullable String decoded;
     private @Nullable String fullyDecoded;
     private @Nullable String beginning;
@@ -131,12 +163,18 @@ public final class RequestPath {
         this.text = text;
     }
 
-    /** @param text percent-encoded, and begins with a slash. Check it with {@link #fault} first if it comes from a client */
+    /**
+     * @param text a percent-encoded path that begins with a slash. If it comes from a client, check it with
+     *     {@link #fault} first
+     */
     public static RequestPath of(String text) {
         return new RequestPath(text);
     }
 
-    /** Whether every program reads the path in {@code bytes} as it is written. Allocates nothing. */
+    /**
+     * Returns whether the path in {@code bytes} has no reading other than itself. Such a <em>plain</em> path contains
+     * no percent sign, semicolon or backslash, and no slash that is followed by a slash or a dot. Allocates nothing.
+     */
     public static boolean isPlain(byte[] bytes, int from, int to) {
         for (int i = from; i < to; i++) {
             byte b = bytes[i];
@@ -150,7 +188,10 @@ public final class RequestPath {
         return true;
     }
 
-    /** Whether a segment of the path in {@code bytes} ends with a dot, names a stream or is the front controller. Allocates nothing. */
+    /**
+     * Returns whether the path in {@code bytes} may have {@linkplain #aliases aliases}, because a segment ends with a
+     * dot, names an NTFS stream, or is {@code index.php} followed by a slash. Allocates nothing.
+     */
     public static boolean mayHaveAliases(byte[] bytes, int from, int to) {
         int size = FRONT_CONTROLLER.length();
         for (int end = from + 1; end <= to; end++) {
@@ -170,9 +211,10 @@ public final class RequestPath {
     }
 
     /**
-     * Checks the path in {@code bytes}. Allocates nothing.
+     * Checks that the path in {@code bytes} has valid percent-encoding, contains no encoded NUL, and does not climb
+     * above the root with {@code ..} segments. Allocates nothing.
      *
-     * @return null if it is valid, else what is wrong with it
+     * @return a message for the client, or null if the path is valid
      */
     public static @Nullable String fault(byte[] bytes, int from, int to) {
         int depth = 0;
@@ -217,7 +259,10 @@ public final class RequestPath {
         return normal.equals(text) ? this : new RequestPath(normal);
     }
 
-    /** The most common reading: decoded once, and then without repeated slashes and dot segments. */
+    /**
+     * Returns the reading that most applications use: the path is decoded once, and then repeated slashes and dot
+     * segments are removed.
+     */
     public String decoded() {
         String known = decoded;
         if (known == null) {
@@ -227,14 +272,15 @@ public final class RequestPath {
         return known;
     }
 
-    /** The same as {@link #decoded}, with its bytes read as UTF-8. */
+    /** Returns {@link #decoded} as ordinary text, by interpreting its bytes as UTF-8. */
     public String decodedText() {
         return new String(decoded().getBytes(ISO_8859_1), UTF_8);
     }
 
     /**
-     * The reading in which no escape and no overlong UTF-8 is left, however deeply they are nested. Nothing is removed from it, so it has
-     * every name and every separator that any program can find.
+     * Returns the path with all percent escapes and overlong UTF-8 sequences decoded, however deeply they are nested.
+     * No segment is removed, so the result contains every name and separator that any application could find in the
+     * path.
      */
     public String fullyDecoded() {
         String known = fullyDecoded;
@@ -245,14 +291,17 @@ public final class RequestPath {
         return known;
     }
 
-    /** The text with which all readings and aliases of this path begin. It may end inside a segment, and it may be empty. */
+    /**
+     * Returns a prefix that all readings and aliases of this path share. It may end inside a segment, and it may be
+     * empty.
+     */
     public String beginning() {
         String known = beginning;
         if (known == null) {
             int end = 0;
             int limit = mayLoseSegments() ? 0 : Math.min(text.length(), MAX_BEGINNING_BYTES);
             for (int i = 0; i < limit && isCertain(i); i++) {
-                // Dots and slashes last only if a name follows them.
+                // A dot or slash is certain to survive only if an ordinary character follows it.
                 end = text.charAt(i) == '.' || text.charAt(i) == '/' ? end : i + 1;
             }
             known = text.substring(0, end);
@@ -261,6 +310,7 @@ public final class RequestPath {
         return known;
     }
 
+    /** Returns whether no step or alias changes the path at this index, provided that none changes it earlier. */
     private boolean isCertain(int index) {
         char c = text.charAt(index);
         if (c != '/') {
@@ -271,8 +321,9 @@ public final class RequestPath {
     }
 
     /**
-     * The number of bytes for which the readings must be followed in order to compare them with some prefixes or exact paths. It is 0 if
-     * the {@link #beginning} decides all these comparisons.
+     * Returns how many leading bytes of each reading are needed to compare this path with configured prefixes or exact
+     * paths. This is the length of the longest configured path that starts with the {@link #beginning}, ignoring case.
+     * The result is 0 if there is none, because all readings then compare in the same way.
      */
     public int reach(List<String> configured) {
         int reach = 0;
@@ -286,11 +337,12 @@ public final class RequestPath {
     }
 
     /**
-     * Whether some program may read this path in a way that passes a test. Also true if there are too many readings to test, so ask for the
-     * case that must be refused.
+     * Returns whether any reading of this path satisfies {@code test}. It also returns true if there are too many
+     * readings to check, so {@code test} must describe the case in which the request is refused.
      *
-     * @param reach the {@link #reach} of the paths with which the test compares a reading. Parts of a reading that cannot affect such a
-     *     comparison may be missing. With the length of this path, the readings are whole
+     * @param reach the {@link #reach} of the configured paths that {@code test} compares with. The readings may lack
+     *     parts that cannot affect those comparisons; pass the length of this path to get complete readings. With 0,
+     *     only {@link #decoded} is tested
      */
     public boolean anyReading(int reach, Predicate<String> test) {
         if (reach == 0) {
@@ -306,8 +358,12 @@ public final class RequestPath {
     }
 
     /**
-     * The readings without stream names and dots at the end of their segments, which Windows ignores, and without the front controller of
-     * PHP. An alias is only a reason to apply protection. It selects no route and makes no path ambiguous, because such paths are common.
+     * Returns other names under which an application may serve this path. They are derived from the readings by
+     * removing what Windows ignores (NTFS stream names, and dots at the end of a segment) and the {@code index.php}
+     * segment of PHP frameworks.
+     *
+     * <p>An alias can cause a protecting filter to apply. Unlike a reading, it never selects a route or makes a path
+     * ambiguous, because paths with aliases are common in legitimate requests.
      *
      * @param reach as for {@link #anyReading}
      */
@@ -340,7 +396,10 @@ public final class RequestPath {
         }
     }
 
-    /** Whether some program may find a dot segment in this path, or take its first segment for a host. */
+    /**
+     * Returns whether some application may drop whole segments of this path, because it finds a dot segment or takes
+     * the first segment for a host name.
+     */
     public boolean mayLoseSegments() {
         Boolean known = mayLoseSegments;
         if (known == null) {
@@ -375,7 +434,10 @@ public final class RequestPath {
         return false;
     }
 
-    /** Whether some program may find the type of an NTFS stream in this path. {@code a.txt::$DATA} is another name for {@code a.txt}. */
+    /**
+     * Returns whether some application may find an NTFS stream type in this path. On Windows, {@code a.txt::$DATA} is
+     * another name for {@code a.txt}.
+     */
     public boolean mayHaveStream() {
         Boolean known = mayHaveStream;
         if (known == null) {
@@ -389,13 +451,16 @@ public final class RequestPath {
         return isPlain(text.getBytes(ISO_8859_1), 0, text.length());
     }
 
-    /** Empty if there are too many, or if finding them takes too much work. */
+    /**
+     * Returns readings that are accurate for at least {@code wanted} bytes, or an empty list if {@link #MAX_READINGS}
+     * or {@link #MAX_WORK} is exceeded.
+     */
     private List<String> readings(int wanted) {
         List<String> known = readings;
         if (known != null && wanted <= knownReach) {
             return known;
         }
-        // With powers of two, rules of many different lengths cause only a few searches.
+        // Round the reach up to a power of two, so that rules of many different lengths need only a few searches.
         int reach = Math.min(Integer.highestOneBit(wanted | 8) * 2, text.length());
         if (reach >= failedReach) {
             return List.of();
@@ -417,7 +482,8 @@ public final class RequestPath {
         if (first.length() > MAX_READING_BYTES) {
             return List.of();
         }
-        // Configured paths are not encoded, so every reading has the unambiguous escapes decoded.
+        // Configured paths are not percent-encoded, so start by decoding the escapes that cannot change the structure
+        // of the path.
         List<String> found = new ArrayList<>();
         found.add(decode(first, b -> !isUnreserved(b) && b != '%' && !isSeparator(b)));
         int work = 0;
@@ -441,11 +507,14 @@ public final class RequestPath {
     }
 
     /**
-     * Leaves out the parts of a reading that no steps can bring into its first {@code reach} bytes. These are the rest of a very long word,
-     * and everything after enough characters that no step removes. Nothing is left out if whole segments may be lost.
+     * Removes the parts of a reading that cannot end up in its first {@code reach} bytes, whichever steps are applied.
+     * These are the tail of a long run of {@linkplain #isOrdinary ordinary} bytes, and everything that follows once
+     * enough bytes have been seen that no step removes. A path that {@linkplain #mayLoseSegments() may lose segments}
+     * is not shortened, because any part of it could move to the front.
      */
     private String shorten(String reading, int reach) {
-        // An alias may lack the front controller, and a comparison also looks at what follows the configured path.
+        // Keep a margin, because an alias may drop the front controller, and because a comparison also looks at the
+        // byte after the configured path.
         int enough = reach + FRONT_CONTROLLER.length();
         if (reading.length() <= enough || mayLoseSegments()) {
             return reading;
@@ -478,9 +547,11 @@ public final class RequestPath {
         return new String(path, 0, length, ISO_8859_1);
     }
 
-    /** Whether a byte means nothing to any step or alias, unless it follows a percent sign. */
+    /**
+     * Returns whether a byte has no special meaning for any step or alias. It may still be a digit of a percent escape.
+     */
     private static boolean isOrdinary(byte b) {
-        // The mask covers all bytes of an overlong sequence except its last one.
+        // The mask excludes every byte that can occur in an overlong UTF-8 sequence before its last byte.
         return b < 0 ? (b & 0x0e) != 0 : !isPadding(b) && !isSeparator(b) && b != '%' && b != ':' && b != '$';
     }
 
@@ -516,7 +587,7 @@ public final class RequestPath {
 
     // ---- Paths as strings
 
-    /** The bytes of a text in UTF-8. */
+    /** Encodes text as UTF-8, and returns a string with one character per byte, as the other methods expect. */
     public static String bytesOf(String text) {
         return new String(text.getBytes(UTF_8), ISO_8859_1);
     }
@@ -526,7 +597,7 @@ public final class RequestPath {
         return SEPARATORS[c & 0xff];
     }
 
-    /** Whether a name ends before a byte for some programs. */
+    /** Returns whether some applications treat this byte as the end of a file name. */
     public static boolean endsName(int c) {
         return c == 0 || isSeparator(c);
     }
@@ -536,12 +607,15 @@ public final class RequestPath {
         return c == '.' || isBlank(c);
     }
 
-    /** Removes a slash at the end, so {@code /} becomes empty. */
+    /** Returns a prefix without its trailing slash. For {@code /}, the result is empty. */
     public static String bare(String prefix) {
         return prefix.endsWith("/") ? prefix.substring(0, prefix.length() - 1) : prefix;
     }
 
-    /** Whether a path is a {@link #bare} directory or below it. */
+    /**
+     * Returns whether {@code path} equals {@code directory} or lies below it. The directory must have {@linkplain #bare
+     * no trailing slash}.
+     */
     public static boolean isWithin(String path, String directory, boolean ignoreCase) {
         return path.regionMatches(ignoreCase, 0, directory, 0, directory.length())
                 && (path.length() == directory.length() || path.charAt(directory.length()) == '/');
@@ -644,7 +718,10 @@ public final class RequestPath {
         return length;
     }
 
-    /** As in RFC 3986, 5.2.4: the parent of the root is the root, and an empty segment counts unless slashes are merged. */
+    /**
+     * Resolves {@code .} and {@code ..} as in RFC 3986, 5.2.4. The parent of the root is the root. Unless
+     * {@code mergesSlashes} is set, an empty segment counts as a directory.
+     */
     private static int removeDotSegments(byte[] path, boolean mergesSlashes) {
         int length = 0;
         boolean endsWithDots = false;
@@ -698,7 +775,10 @@ public final class RequestPath {
         return Math.max(1, keep(path, indexOf(path, '/', slashes), path.length, 0));
     }
 
-    /** Turns {@code //server/share} into {@code /server/share/}. The last segment then no longer ends the path. */
+    /**
+     * Turns {@code //server/share} into {@code /server/share/}. The trailing slash matters to rules that look at the
+     * end of the path.
+     */
     private static int completeShare(byte[] path) {
         int share = indexOf(path, '/', 2);
         while (share < path.length && path[share] == '/') {
@@ -770,7 +850,10 @@ public final class RequestPath {
         return (byte) ((path[last - 1] & 1) << 6 | (path[last] & 0x3f));
     }
 
-    /** Cuts each segment with the type of a stream at its first colon, and leaves it out if nothing remains. */
+    /**
+     * Truncates each segment that contains an NTFS stream type at its first colon, and drops the segment if nothing
+     * remains.
+     */
     private static int removeStreams(byte[] path) {
         int length = 0;
         for (int slash = 0, end; slash < path.length; slash = end) {
@@ -787,7 +870,10 @@ public final class RequestPath {
         return Math.max(1, length);
     }
 
-    /** Whether the type of a stream begins at an index, which must be above 0. */
+    /**
+     * Returns whether an NTFS stream type such as {@code $DATA} begins at index {@code at}, which must be greater than
+     * 0.
+     */
     private static boolean isStreamType(byte[] path, int at) {
         return path[at] == '$' && path[at - 1] == ':';
     }

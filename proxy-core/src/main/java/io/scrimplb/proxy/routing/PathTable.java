@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * slash.
  */
 final class PathTable implements PathIndex {
-    /** By prefix in lower case. Each list has the prefixes that differ only in case, which is nearly always a single one. */
+    /** Maps a prefix in lower case to the routes for all its spellings. There is nearly always just one. */
     private final NameHashTable<PathList> table;
 
     private final List<Route> routes;

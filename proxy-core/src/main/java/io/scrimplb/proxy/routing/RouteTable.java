@@ -33,7 +33,10 @@ public final class RouteTable {
     private final RequestCounters unrouted;
     private final int size;
 
-    /** Set for good once a route below the root restricts access. While it is false, {@link #mayResembleProtectedPath} costs nothing. */
+    /**
+     * Whether a route for a path other than {@code /} has ever restricted access in this table or one that it was
+     * copied from. While this is false, {@link #mayResembleProtectedPath} returns at once.
+     */
     private final boolean mayProtectPaths;
 
     private RouteTable(
@@ -164,9 +167,9 @@ public final class RouteTable {
     }
 
     /**
-     * The same as {@link #match(RequestHead, String)}, except that the prefixes of some routes also match in another ASCII case.
+     * Works like {@link #match(RequestHead, String)}, but ignores ASCII case in the prefixes of some routes.
      *
-     * @param ignoresCase selects these routes
+     * @param ignoresCase selects the routes for which case is ignored
      */
     public @Nullable Route match(RequestHead head, String path, Predicate<Route> ignoresCase) {
         return match(head, path.getBytes(StandardCharsets.ISO_8859_1), 0, path.length(), ignoresCase);
@@ -177,8 +180,8 @@ public final class RouteTable {
     }
 
     /**
-     * Whether the path of a request, in another case or by an {@linkplain RequestPath#aliases alias}, may belong to another route that
-     * decides about access. Allocates nothing for a plain path without aliases.
+     * Returns whether the path of a request may belong to a different, access-controlled route if its case is ignored
+     * or an {@linkplain RequestPath#aliases alias} is used. Allocates nothing for a plain path without aliases.
      */
     public boolean mayResembleProtectedPath(RequestHead head) {
         if (!mayProtectPaths || !head.hasPath() || !isDivided(head)) {
@@ -196,9 +199,10 @@ public final class RouteTable {
     }
 
     /**
-     * The {@link RequestPath#reach} of the routes for the host of a request, and of the prefixes in their rewrites.
+     * Returns the {@linkplain RequestPath#reach reach} that is needed to compare {@code path} with the routes for the
+     * request's host, and with the prefixes of their rewrites.
      *
-     * @param directory stands in front of the path when the routes are looked up; empty for none
+     * @param directory is put in front of the path when the routes are looked up; may be empty
      */
     public int reach(RequestHead head, String directory, RequestPath path) {
         byte[] beginning = (directory + path.beginning()).getBytes(StandardCharsets.ISO_8859_1);
@@ -254,7 +258,10 @@ public final class RouteTable {
         return fitting;
     }
 
-    /** Whether the path influences which route gets a request, or whether there is one. Allocates nothing. */
+    /**
+     * Returns whether the request's host is divided by path, that is, whether the path determines which route is chosen
+     * or whether there is a route at all. Allocates nothing.
+     */
     public boolean isDivided(RequestHead head) {
         PathIndex closest = hosts.closest(head.bytes, head.hostStart, head.hostEnd - head.hostStart);
         PathIndex paths = closest == null ? anyHost : closest;
@@ -295,7 +302,7 @@ public final class RouteTable {
                 }
             }
             if (paths.match(ROOT, 0, ROOT.length) != null) {
-                // It takes all paths, so the wildcards after it get no request.
+                // This host has a route for every path, so less specific hosts never get the request.
                 return false;
             }
         }

@@ -219,8 +219,8 @@ public final class JsonBinding {
             return json.isNull() ? Optional.empty() : Optional.of(read(json, argument(type, 0)));
         } else if (JsonNode.class.isAssignableFrom(declared)) {
             if (!declared.isInstance(json)) {
-throw JsonBindingException.invalid("has the wrong type", null);
-}
+                throw JsonBindingException.invalid("has the wrong type", null);
+            }
             return json;
         } else if (Collection.class.isAssignableFrom(declared)) {
             return readCollection(json, type, false);
@@ -231,7 +231,8 @@ throw JsonBindingException.invalid("has the wrong type", null);
         } else if (declared.isInterface() && declared.isSealed()) {
             Class<?> record = permittedRecord(declared, json.path(TYPE_FIELD).asText());
             if (record == null) {
-                throw JsonBindingException.invalid("is missing or not known", null).withParent(TYPE_FIELD);
+                throw JsonBindingException.invalid("is missing or not known", null)
+                        .withParent(TYPE_FIELD);
             }
             return readRecord(json, record);
         }

@@ -290,7 +290,9 @@ public final class ClosedPathService implements Feature {
     }
 
     private List<ClosedPath> parse(String text) {
-        return text.lines().map(line -> Line.BINDING.fromText(line, ClosedPath.class)).toList();
+        return text.lines()
+                .map(line -> Line.BINDING.fromText(line, ClosedPath.class))
+                .toList();
     }
 
     @Override

@@ -343,7 +343,8 @@ final class ProblemMonitorTest {
                                 new Entry("application", "blog", "1", true, words),
                                 new Entry("application", "blog", "", true, words),
                                 new Entry("docker", words, "", true, words)),
-                        Map.of(1, words), false));
+                        Map.of(1, words),
+                        false));
 
         assertThat(sentences())
                 .hasSize(3)

@@ -74,7 +74,8 @@ public record Rivals(
      * @param decidedAt the value of {@link RolloutState#decidedAt} when the offer was left out. If a later roll-out
      *     decision asks for the offer's version, the definition counts as new
      */
-    private record Mark(String definition, String endpoints, String inForce, long decidedAt, String source) implements Rival {
+    private record Mark(String definition, String endpoints, String inForce, long decidedAt, String source)
+            implements Rival {
         private static final Pattern TEXT = Pattern.compile("(\\w*)/(\\w*)/(\\w*)(?:@(\\d{1,18}))?/(.*)");
 
         Mark(Offer rival, String inForce, long decidedAt) {
