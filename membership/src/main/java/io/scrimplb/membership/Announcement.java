@@ -63,7 +63,7 @@ public record Announcement(
                 revision, address, same, leaving, mode, complete && same.size() == applications.size(), programVersion);
     }
 
-    /** The same with further applications, after its own. */
+    /** Returns a copy with further applications appended. */
     public Announcement plus(List<Application> more) {
         List<Application> all =
                 Stream.concat(applications.stream(), more.stream()).toList();

@@ -10,7 +10,7 @@ public record Inquiry(long number, Question question, Application application) {
     public enum Question {
         /** What would happen if it announced the application, in place of one with that name. */
         ADDING,
-        /** What would happen if it stopped announcing it, and then asked {@link #REOPENING}. */
+        /** Asks what would happen if the member stopped announcing the application and then sent {@link #REOPENING}. */
         REMOVING,
         /**
          * Asks the load balancer to reopen the paths of an application that the member no longer announces, and to answer afterwards.

@@ -217,7 +217,7 @@ final class CompiledSpec {
         return new Snapshot(revision, http, sessions, upstreams.byName(), tls.table(), limits, timeouts, trust);
     }
 
-    /** Compiles whom a spec trusts. An invalid network is reported and ignored. */
+    /** Compiles the trusted networks and identity headers of a spec. An invalid network is reported and ignored. */
     static ProxyTrust trust(ProxySpec spec, List<SpecProblem> problems) {
         return new ProxyTrust(
                 validNetworks(spec.trustedProxies(), problems),

@@ -306,7 +306,10 @@ public final class ProxyEngine implements ProxyServer {
         return refused;
     }
 
-    /** The endpoints whose connections are not reused, because they have sent more than a response. */
+    /**
+     * Returns the endpoints whose connections are not being reused, because they recently sent bytes beyond the end of
+     * a response.
+     */
     public List<Endpoint> sendingSurplus() {
         long now = System.nanoTime();
         List<Endpoint> found = new ArrayList<>();

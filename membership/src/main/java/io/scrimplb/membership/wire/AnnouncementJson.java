@@ -102,7 +102,10 @@ record AnnouncementJson(
         return valid;
     }
 
-    /** A mode that only a later version knows needs the tunnel too, at least at times. */
+    /**
+     * Returns the tunnel mode. An unknown mode from a later version is read as {@code ON}, because any mode other than
+     * {@code off} needs the tunnel at least some of the time.
+     */
     private TunnelMode tunnelMode() {
         return switch (tunnel) {
             case "", "off" -> TunnelMode.OFF;
@@ -112,9 +115,10 @@ record AnnouncementJson(
     }
 
     /**
-     * The fields that a load balancer adds when it passes on the announcement of a backend.
+     * The fields that a load balancer adds when it relays the announcement of a backend.
      *
-     * @param claims null for a member without limits. Ignoring malformed claims would mean the same, so they make the whole message malformed
+     * @param claims null for a member without limits. Malformed claims make the whole message invalid, because ignoring
+     *     them would remove the member's limits
      */
     record Relay(
             String member,

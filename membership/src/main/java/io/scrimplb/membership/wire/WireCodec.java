@@ -125,7 +125,10 @@ public final class WireCodec {
         }
     }
 
-    /** Each type is named here together with its checks, so that a sender cannot choose a record that has none. */
+    /**
+     * Decodes a message by its type. The types are listed explicitly, so that a sender cannot select a record whose
+     * limits are not checked.
+     */
     private static DecodedMessage decode(String type, JsonNode json) {
         return switch (type) {
             case "announcement" ->

@@ -173,8 +173,9 @@ public final class EndpointState {
     }
 
     /**
-     * Whether it has sent surplus bytes within {@link #SURPLUS_MEMORY}. Its connections are then not shared between clients, because the
-     * next surplus might arrive too late to be told from a response.
+     * Returns whether the endpoint has sent surplus bytes within the last {@link #SURPLUS_MEMORY}. Its connections are
+     * then not shared between clients, because further surplus bytes might arrive so late that they look like the next
+     * response.
      *
      * @param nowNanos as {@link System#nanoTime()}
      */

@@ -21,7 +21,7 @@ public interface ClientStream {
 
     ClientPeer peer();
 
-    /** What reports the memory of this stream to the budget, which is normally its connection. */
+    /** Returns the object that reports this stream's memory to the budget. That is normally the stream's connection. */
     Sweepable holder();
 
     ByteBufAllocator alloc();

@@ -145,11 +145,12 @@ public final class EndpointSearch {
     }
 
     /**
-     * Returns a value that is equal for the requests of one client. Strangers can share an address, so it stands for the client's
-     * connection. Behind a trusted proxy, whose connections carry many clients, it is the forwarded address.
+     * Returns a key that identifies the client, for comparison with {@code equals}. Unrelated clients can share an IP
+     * address, so the key normally represents the client's connection. Behind a trusted proxy, one connection carries
+     * many clients, so the key is the forwarded address.
      */
     public Object sender() {
-        // Each connection has its own array, and an array equals only itself.
+        // The address is a byte array that belongs to one connection, and arrays are compared by identity.
         return Objects.requireNonNullElse(exchange.forwardedClient(), client().address());
     }
 

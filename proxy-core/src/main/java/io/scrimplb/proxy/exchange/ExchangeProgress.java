@@ -70,7 +70,7 @@ final class ExchangeProgress {
         if (!responseStarted && interims > MAX_INTERIMS) {
             return LocalReply.BAD_RESPONSE;
         }
-        // What the client reads of other responses is no progress of an upload.
+        // During an upload, reading other responses on the same connection does not count as progress.
         long still = watch.still(responseStarted || request.done() ? client.pendingMark() : 0, nowNanos);
         boolean clientReads = responseStarted && !client.isWritable();
         if (!clientReads) {

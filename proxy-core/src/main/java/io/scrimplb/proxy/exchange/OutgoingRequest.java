@@ -51,7 +51,8 @@ public final class OutgoingRequest {
         contentLength = head.lines.contentLength;
         bodyStart = contentLength > 0 && !head.unknownLength() ? BodyStart.UNKNOWN : BodyStart.HARMLESS;
         if (head.upgrade && head.hasBody()) {
-            // The head of an upgrade gets no "Connection: close" otherwise, and the endpoint may refuse the upgrade.
+            // An upgrade request does not normally get "Connection: close". It needs one here, because the connection
+            // stays HTTP/1.1 if the endpoint refuses the upgrade.
             bodyStart = BodyStart.LIKE_A_REQUEST;
         }
         boolean unknownLength = head.lines.contentLength == HeaderLines.NO_LENGTH;

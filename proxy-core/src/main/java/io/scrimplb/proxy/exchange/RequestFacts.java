@@ -52,7 +52,10 @@ public final class RequestFacts {
     @Nullable
     RewrittenTarget rewritten;
 
-    /** The protection that remains after the filters of the route; null if there is none, or if the request is not that far. */
+    /**
+     * The check of the request's destination, which follows the filters of the route. It is null if no check is needed,
+     * or if the request has not got that far.
+     */
     @Nullable
     DestinationCheck destination;
 

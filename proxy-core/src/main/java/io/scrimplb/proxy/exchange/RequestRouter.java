@@ -50,7 +50,10 @@ final class RequestRouter {
         return applicationOf(divided ? matchAllReadings(head, routes) : found);
     }
 
-    /** An application that is routed for {@code /public} must not get a path that it may read as {@code /admin}. */
+    /**
+     * Returns the route for a path that is not plain, provided that all its readings select the same route. For
+     * example, the application at {@code /public} must not get a path that it may read as {@code /admin}.
+     */
     private @Nullable Route matchAllReadings(RequestHead head, RouteTable routes) {
         Route found = match(head, head.path().decoded(), routes);
         int reach = Math.max(routes.reach(head, "", head.path()), head.path().reach(List.of(AcmeChallengeFilter.PATH)));
@@ -68,8 +71,10 @@ final class RequestRouter {
     }
 
     /**
-     * Whoever answers challenges can get a certificate for the host. So a route for a parent path is not enough: the request needs a
-     * route for exactly the challenge path, or else goes to the route for {@code /}. The dot in that path keeps it from being plain.
+     * Finds the route for one reading of the path, with a special rule for ACME challenges. Whoever answers those can
+     * obtain a certificate for the host, so a route for {@code /.well-known} does not get them. They go to a route for
+     * the challenge path itself, or else to the route for {@code /}. Challenge paths always come through this method,
+     * because a path that contains {@code /.} is never plain.
      */
     private static @Nullable Route match(RequestHead head, String path, RouteTable routes) {
         Route found = routes.match(head, path);

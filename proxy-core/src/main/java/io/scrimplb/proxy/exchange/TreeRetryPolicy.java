@@ -32,8 +32,9 @@ final class TreeRetryPolicy {
     }
 
     /**
-     * Whether the request should wait for an endpoint at the parent, which may know another child, and not here. For an endpoint
-     * that is only full or held it waits here. So does a request that an endpoint has dropped, since the parent would not count that attempt.
+     * Returns whether the request should go back to the parent, which may know another child, instead of waiting here
+     * for an endpoint. It waits here if the endpoints are merely full or held. It also stays here after an endpoint has
+     * dropped it, because the parent would not count that attempt.
      */
     boolean waitsAtParent() {
         return parentCanResend

@@ -42,7 +42,8 @@ public interface RequestFilter extends FilterSpec {
     default void validate() {}
 
     /**
-     * Whether what it does depends on the path. If any filter of an application says so, the filters and the application all get the
+     * Returns whether the behaviour of this filter depends on the request path. If that is true for any filter of an
+     * application, all its filters and the application itself get the
      * {@linkplain io.scrimplb.proxy.http.RequestPath#normalised normalised} path.
      */
     default boolean readsPath() {

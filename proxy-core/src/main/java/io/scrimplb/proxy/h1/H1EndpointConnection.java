@@ -404,14 +404,15 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         } else if (head.status < 200) {
             current.response().interim(head);
         } else {
-            // A distrusted endpoint closes because it was asked to. Surplus bytes must still count against it.
+            // A distrusted endpoint announces a close only because we asked for it. Treat the connection as persistent,
+            // so that surplus bytes are still recorded.
             keepAlive = head.keepAlive() || distrusted;
             state = State.BODY;
             boolean announcesBody = head.lines.contentLength != 0 && head.status != 204 && head.status != 304;
             current.response().head(head, body);
             if (body.done() && exchange == current) {
                 if (announcesBody && channel != null) {
-                    // This answers HEAD, and many applications send the body anyway, in a second write.
+                    // This is a response to HEAD. Many applications send the body anyway, in a second write.
                     closing |= !UnreadInput.solicit(channel);
                 }
                 responseEnded(current, in.isReadable());

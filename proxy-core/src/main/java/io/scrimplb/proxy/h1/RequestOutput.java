@@ -56,7 +56,10 @@ final class RequestOutput {
         }
     }
 
-    /** The new line comes first, because some servers read only the first {@code Connection} line. Returns the length of the request line. */
+    /**
+     * Sends the request line followed by {@code Connection: close}, and returns the length of the request line. The
+     * added header comes first, because some servers read only the first {@code Connection} header.
+     */
     private int sendRequestLineAndClose(HeadBuffer head, Channel to) {
         int length = 1;
         while (head.array()[length - 1] != '\n') {

@@ -59,7 +59,10 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
     /** Streams that got a response, less those that were abandoned. A useful connection does not pay for others of its address. */
     private long usefulness;
 
-    /** Counted, because a client may skip any number of stream IDs. */
+    /**
+     * Number of streams that the client has opened. It cannot be derived from the stream IDs, because a client may skip
+     * IDs.
+     */
     private long begunStreams;
 
     /** Bytes of body data that wait in the streams. */
@@ -310,8 +313,9 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
     }
 
     /**
-     * A stream closes. Its forwarded bytes stay in {@link #progressMark}, whose fall would hide the progress of others. The waiting bytes that
-     * it is about to drop are no progress.
+     * Corrects {@link #progressMark} for a stream that is closing. Its forwarded bytes remain counted, because a
+     * falling mark would hide the progress of other streams. The buffered bytes that it is about to drop must not count
+     * as progress.
      */
     void keepProgress(long forwardedBytes, long droppedBytes) {
         releasedBytes += forwardedBytes - droppedBytes;

@@ -1,10 +1,11 @@
 package io.scrimplb.proxy.health;
 
 /**
- * Notices that an idle connection may hold an endpoint's only worker. Some servers, such as Python's {@code HTTPServer}, accept the next
- * connection only when the last one has ended. If a new connection waits beside an idle one, the proxy keeps no connections for a while.
- * If the endpoint has several workers, the proxy instead closes an idle connection for each one that it opens. A wrong guess costs
- * some connects.
+ * Detects endpoints whose workers are occupied by idle connections. Some servers, such as Python's {@code HTTPServer},
+ * accept a new connection only after the previous one has closed. If a new connection has to wait while another is
+ * idle, the proxy stops pooling connections to that endpoint for a while. If the endpoint has several workers, the
+ * proxy instead closes one idle connection for each connection that it opens. A false alarm only costs some additional
+ * connections.
  *
  * <p>Thread-safe, without locks. Times are {@link System#nanoTime()}.
  */

@@ -59,12 +59,12 @@ public final class HeaderEdits {
         identity = null;
     }
 
-    /** Keeps these identity headers out of the trailer of a request, whoever has sent it. */
+    /** Causes the given identity headers to be removed from the request's trailer, even if the sender is trusted. */
     public void guardTrailer(IdentityHeaders forbidden) {
         identity = forbidden;
     }
 
-    /** Whether a line of the message's trailer, named by these bytes, is left out. */
+    /** Returns whether the trailer field whose name is in the given range of bytes has to be removed. */
     boolean dropsFromTrailer(byte[] b, int nameStart, int nameEnd) {
         return drops(b, nameStart, nameEnd)
                 || (identity != null && identity.forbids(IdentityHeaders.Sender.CLIENT, b, nameStart, nameEnd));

@@ -160,7 +160,10 @@ public final class RequestHead {
         }
     }
 
-    /** Parses bytes that are known to be valid, and gives the target, which may be this head, the protocol of this head. */
+    /**
+     * Parses bytes that are known to be valid into {@code target}, which may be this head, and carries over the
+     * protocol version of this head.
+     */
     private void parseInto(RequestHead target, byte[] head, int headLength) {
         boolean wasHttp2 = http2;
         boolean wasHttp3 = http3;
@@ -350,9 +353,11 @@ public final class RequestHead {
     }
 
     /**
-     * Replaces the path by its {@linkplain RequestPath#normalised normalised form}, also in the forwarded request. A request for S3 keeps
-     * its repeated slashes and its escapes, because they are part of the object's name and of the signature. That is safe for a forged
-     * signature too, since every reading of the path is checked.
+     * Replaces the path with its {@linkplain RequestPath#normalised normalised form}, which is then also forwarded.
+     *
+     * <p>A signed S3 request keeps its repeated slashes and escapes, because they are part of the object name and are
+     * covered by the signature. Forging a signature gains nothing, since every reading of the path is still checked. A
+     * path that {@linkplain RequestPath#mayLoseSegments() may lose segments} is normalised in any case.
      */
     public void normalisePath() {
         RequestPath sent = path();

@@ -76,7 +76,10 @@ final class HostIndex {
         return exact == null ? found : exact;
     }
 
-    /** The first of the paths that are {@link #fitting}, or null if there are none. Allocates nothing. */
+    /**
+     * Returns the routes of the most specific matching host, which is the first element of {@link #fitting}, or null if
+     * no host matches. Allocates nothing.
+     */
     @Nullable
     PathIndex closest(byte[] host, int hostOffset, int hostLength) {
         PathIndex closest = null;

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The routes of one host by path prefix. The longest prefix that matches whole segments wins. Immutable. */
 interface PathIndex {
-    /** Lets no route match in another case. */
+    /** Makes {@code match} case-sensitive for all routes. */
     Predicate<Route> EXACT_CASE = route -> false;
 
     default @Nullable Route match(byte[] path, int offset, int length) {
@@ -21,7 +21,10 @@ interface PathIndex {
     /** Number of prefixes. */
     int size();
 
-    /** An upper bound for the length in bytes of the prefixes that have a beginning, which is given in lower case. 0 if there are none. */
+    /**
+     * Returns an upper bound for the length in bytes of the prefixes that start with {@code beginning}, or 0 if there
+     * are none. Case is ignored, and {@code beginning} must be in lower case.
+     */
     int reach(byte[] beginning);
 
     /** The length in bytes of the longest prefix that the rewrite of any route removes from a path or puts in front of it. */

@@ -8,7 +8,7 @@ import java.util.function.UnaryOperator;
  * Responder}. Other implementations are not valid. A filter keeps its state over a swap if its spec stays equal.
  */
 public interface FilterSpec {
-    /** How an application depends on a filter. */
+    /** The kind of protection that a filter gives its application. */
     enum Protection {
         NONE,
         /** It limits what clients may send. */

@@ -100,7 +100,10 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
         applicationIsQuiet = quiet;
     }
 
-    /** A mark has arrived. At a load balancer it is the confirmation, and at a backend the request for one. */
+    /**
+     * Handles a frame with the {@link TunnelWriter#REUSE_MARK}. At a backend, the mark asks for confirmation that the
+     * application has sent no surplus bytes. At a load balancer, the mark is that confirmation.
+     */
     void marked() {
         if (unconfirmed) {
             unconfirmed = false;

@@ -61,7 +61,10 @@ final class TunnelStream {
         });
     }
 
-    /** Puts the {@link TunnelWriter#REUSE_MARK} on the next bytes that are written, unless older ones still wait. */
+    /**
+     * Sets the {@link TunnelWriter#REUSE_MARK} on the next DATA frame. Does nothing if earlier bytes are still waiting
+     * to be sent.
+     */
     void mark() {
         ask(() -> {
             WireStream at = wire;

@@ -137,10 +137,11 @@ public final class Attempt {
     }
 
     /**
-     * Whether an endpoint may soon take the request, after {@link #next} has found none.
+     * Returns whether an endpoint may soon be able to take the request, after {@link #next} has found none.
      *
-     * <p>A request that an endpoint has dropped may have crashed it, so it does not wait for a restart. It does wait during a planned
-     * change: an application that stops drops requests before anything else shows that it has stopped.
+     * <p>A request that an endpoint has dropped may have caused a crash, so it does not wait for that endpoint to
+     * restart. It does wait if another version or endpoint is about to take over, because dropped requests are often
+     * the first sign that the old version has stopped.
      */
     public boolean mayHelpToWait() {
         if (upstream == null || sent.isExhausted()) {
@@ -191,7 +192,7 @@ public final class Attempt {
         Endpoint found = now.balancer().pick(pick);
         if (found == null
                 || found.state().health().ejection().isUnreachable()
-                // It drops requests, and a probe in the background is about to tell whether it has stopped.
+                // The endpoint is dropping requests, and a background probe will soon show whether it has stopped.
                 || (sent.isUnanswered() && found.state().health().stall().isBroken())
                 || EndpointChoice.isWorthWaiting(now, pick, found)) {
             return false;

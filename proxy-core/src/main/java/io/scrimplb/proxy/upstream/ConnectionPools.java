@@ -23,10 +23,16 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
      */
     private static final int MAX_IDLE = 1024;
 
-    /** Idle connections that a request may pass over without replacing one. Many servers have only 150 to 200 workers to hold them. */
+    /**
+     * Pool size from which a request that can use none of the idle connections closes one before it opens its own. Many
+     * servers have only 150 to 200 workers, and each connection occupies one.
+     */
     private static final int MAX_PASSED_OVER = 32;
 
-    /** Idle time after which a connection is no longer kept at the cost of an additional one. A busy client returns sooner. */
+    /**
+     * Idle time after which a connection is closed to make room for a new one. A busy client would have reused it
+     * sooner.
+     */
     private static final long REPLACEABLE_NANOS = 1_000_000_000L;
 
     /** Idle connections for all endpoints together. Each needs a file descriptor here and at the endpoint. */
@@ -57,9 +63,9 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         boolean isClean();
 
         /**
-         * The only client that may use it, compared with {@code equals}; null if it may serve everybody. A connection belongs to the first
-         * client that sends a body on it. Nothing shows whether the endpoint has read all of that body, and what it has left would become
-         * the beginning of the next request.
+         * Returns the only client that may use this connection, to be compared with {@code equals}, or null if any
+         * client may. A connection belongs to the first client that sends a body on it. The proxy cannot tell whether
+         * the endpoint has read the whole body, and any unread rest would become the beginning of the next request.
          */
         @Nullable
         Object owner();

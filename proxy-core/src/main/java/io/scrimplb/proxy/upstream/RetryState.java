@@ -21,7 +21,7 @@ final class RetryState {
         return unanswered > 0;
     }
 
-    /** Whether the request was sent as often as it ever may be. */
+    /** Returns whether the request has been sent the maximum number of times without getting a response. */
     boolean isExhausted() {
         return unanswered >= MAX_SENT;
     }

@@ -1,12 +1,14 @@
 package io.scrimplb.proxy.workaround;
 
 /**
- * Tells whether an upload comes from so far away that it needs a larger window than the first.
+ * Decides whether an uploading client is so far away that it needs a larger flow-control window than the initial one.
  *
- * <p>libcurl 7.88, which Debian 12 has, may send data twice if a write fills its socket. That happens with a large window on a short
- * line, where send buffers stay small.
+ * <p>The window is not simply made large for everybody because of a bug in libcurl 7.88, which ships with Debian 12: it
+ * may send data twice if a write fills its socket buffer. That happens with a large window on a connection with low
+ * latency, where send buffers stay small.
  *
- * <p>Remove this class when the long-term support of Debian 12 has ended, or when Debian 12 has a libcurl without this bug.
+ * <p>Remove this class when the long-term support of Debian 12 has ended, or when Debian 12 has a libcurl without this
+ * bug.
  *
  * <p>Times are {@link System#nanoTime()}. Not thread-safe.
  */

@@ -4,9 +4,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Recognises the beginning of a push by the git of Debian 12, which has to use HTTP/1.1. By HTTP/2, its libcurl 7.88 sends data twice if
- * the window is large (see {@link ClientDistance}), and hangs if a small window ends in the last 2 KiB. No window avoids both. After
- * HTTP_1_1_REQUIRED (RFC 9113, 7), libcurl repeats the request by HTTP/1.1, and sends the push on that connection too.
+ * Recognises the first request of a {@code git push} from Debian 12, so that the push can be moved to HTTP/1.1. Over
+ * HTTP/2, its libcurl 7.88 sends data twice if the flow-control window is large (see {@link ClientDistance}), and hangs
+ * if a small window runs out in the last 2 KiB. No window size avoids both bugs. After the error HTTP_1_1_REQUIRED (RFC
+ * 9113, 7), libcurl repeats the request over HTTP/1.1, and sends the push on that connection too.
  *
  * <p>Remove this class when the long-term support of Debian 12 has ended, or when Debian 12 has a libcurl without these bugs.
  */

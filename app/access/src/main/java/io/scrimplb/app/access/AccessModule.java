@@ -84,7 +84,7 @@ public final class AccessModule implements FeatureModule {
                 return auth.bind(console.bind(spec));
             }
         });
-        // Clients have to log in for as long as they are served.
+        // The logins stop after the proxy, because they are needed for as long as it serves clients.
         balancer.stopping().after(balancer.proxyShutdown(), console, auth);
     }
 }

@@ -26,7 +26,8 @@ public final class AcmeModule implements FeatureModule {
         balancer.extend(acme);
         balancer.opening().after(balancer.routing(), acme);
         balancer.add(Feature.onOpen(to -> to.addResources(List.of(CertificateResources.of(acme::service)))));
-        // The other load balancers take over its orders while it still answers challenges.
+        // ACME leaves early, so that the other load balancers take over its orders while this one can still answer
+        // challenges.
         balancer.leaving().before(Features.OTHERS, acme);
     }
 

@@ -89,7 +89,10 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
                 .anyMatch(application -> application.listenPort() == null);
     }
 
-    /** Until now, the other load balancers could send new requests to the applications of this machine. */
+    /**
+     * Waits for the requests that the other load balancers have sent through tunnels to the applications of this
+     * machine.
+     */
     @Override
     public boolean drain(Duration limit) {
         return hosted.tunnels().drain(limit);

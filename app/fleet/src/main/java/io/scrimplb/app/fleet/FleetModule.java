@@ -68,7 +68,8 @@ public final class FleetModule implements FeatureModule {
 
         balancer.starting().before(balancer.readiness(), orchestrator);
         balancer.leaving().first(orchestrator);
-        // Only a load balancer that is still ready knows how long to wait for resolvers.
+        // DNS leaves before readiness ends, because the time to wait for resolvers can only be computed while this load
+        // balancer is still ready.
         balancer.leaving().before(balancer.readiness(), dns);
         balancer.leaving().after(balancer.readiness(), virtualIp, Feature.onLeave(dns::awaitResolvers), tree);
         // The place in DNS and the virtual IP are passed on while the load balancer is still ready.
@@ -110,7 +111,10 @@ public final class FleetModule implements FeatureModule {
                 return dns.isOpen() ? List.of() : List.of("the DNS port is not open");
             }
 
-            /** The new process answers queries by now, and the answers here are getting old. */
+            /**
+             * Stops answering DNS queries. The new process answers them now, and the data of this process is going
+             * stale.
+             */
             @Override
             public void replaced() {
                 dns.close();

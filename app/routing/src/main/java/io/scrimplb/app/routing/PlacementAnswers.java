@@ -56,7 +56,10 @@ public final class PlacementAnswers implements MembershipEvents {
         });
     }
 
-    /** The member counts as waiting until the change is on disk, so that a repeated question gets no earlier answer. */
+    /**
+     * Handles {@code scrimp remove} for closed paths. The member stays in {@code waiting} until the change is on disk,
+     * so that repeating its question does not produce a premature answer.
+     */
     private void reopen(Registry registry, Member member, Inquiry inquiry) {
         Optional<List<ClosedPath>> removals = registry.removals(member, inquiry.application());
         if (removals.isEmpty()) {

@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
- * What has been decided about a network: the longest of the bans that were made after its last unban. An unban is a ban that has ended.
- * Times are those of the {@link io.scrimplb.app.core.peers.HybridClock}.
+ * The ban state of one network, which is the longest of the bans that were issued after its last unban. An unban is
+ * stored as a ban that has already ended. All times come from the {@link io.scrimplb.app.core.peers.HybridClock}.
  *
  * @param automatic whether failed logins have caused it. A network can have a ban of each kind
  * @param stampMillis when the latest ban or unban was decided
@@ -25,10 +25,15 @@ public record Ban(
     /** The end of a ban that lasts until it is lifted. The largest time that fits into 32 bits. */
     static final long FOR_EVER = 0xffff_ffffL;
 
-    /** Size of the packed form: the two halves of the address; stamp, kind and length; end and keep; the time of the unban. */
+    /**
+     * Number of {@code long} words in a packed entry. Two hold the address, one holds the timestamp, kind and prefix
+     * length, one holds {@code untilSeconds} and {@code keepSeconds}, and the last holds {@code liftedMillis}.
+     */
     static final int WORDS = 5;
 
-    /** Size of the packed form without the time of the unban, as in a {@link BanShard} and in older files. */
+    /**
+     * Number of words in a packed entry without {@code liftedMillis}, as used in a {@link BanShard} and in older files.
+     */
     static final int SHORT_WORDS = 4;
 
     private static final int STAMP_SHIFT = 16;

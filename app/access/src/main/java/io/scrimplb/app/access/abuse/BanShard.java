@@ -12,7 +12,10 @@ import java.util.stream.IntStream;
 
 /** A part of the bans, sorted by network, packed into one array. Immutable. */
 final class BanShard {
-    /** Bans in a shard, with those that have ended. They take 320 kB, or up to 440 kB after unbans, and 540 kB in a file. */
+    /**
+     * Maximum number of entries in a shard, including bans that have ended. A full shard takes 320 kB of memory, or up
+     * to 440 kB after unbans, and 540 kB in a file.
+     */
     static final int MAX_ENTRIES = 10_000;
 
     static final BanShard EMPTY = new BanShard(new long[0]);
@@ -20,7 +23,10 @@ final class BanShard {
     /** {@link Ban#SHORT_WORDS} for each entry. */
     private final long[] words;
 
-    /** The indexes of the few bans that were made after an unban, in order, and the time of that unban for each of them. */
+    /**
+     * The indexes of the few bans that were issued after an unban, in ascending order. {@code liftedMillis} has the
+     * time of the unban for each of them.
+     */
     private final int[] afterUnban;
 
     private final long[] liftedMillis;

@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 
 /** Keeps the {@link BanTable} on disk, and the same on all load balancers. Any thread reads; only the worker changes. */
 final class BanStore {
-    /** Bans in one message, which then has 54 kB. */
+    /** Maximum number of bans in one message, which then has a size of 54 kB. */
     static final int BATCH = 1_000;
 
     /** How long an operator waits to learn who has a change on disk. */
@@ -163,7 +163,7 @@ final class BanStore {
     }
 
     /**
-     * A new decision, merged with what is known here.
+     * Creates the entry for a new ban or unban, merged with the known entry for that network.
      *
      * @param length how long the ban lasts; zero for an unban, empty until it is lifted
      * @param remembered how long it is kept at least, after it has ended

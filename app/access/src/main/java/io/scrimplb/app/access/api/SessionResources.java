@@ -216,7 +216,10 @@ public final class SessionResources {
                         .orElseGet(() -> Reply.text(200, "this is no session, so nothing has ended")));
     }
 
-    /** The session still works at the load balancers that have not got its end. */
+    /**
+     * Creates the reply to a logout. It names the load balancers that have not stored the logout, because the session
+     * is still valid there.
+     */
     private static Reply loggedOut(Replication stored) {
         return Reply.text(
                 stored.isProvisional() ? 202 : 200,

@@ -138,7 +138,10 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
         return Protection.ACCESS;
     }
 
-    /** It would remove the identity that the filters of the other application have established. */
+    /**
+     * Returns false, because this filter would remove the identity headers that the other application's filters have
+     * just set.
+     */
     @Override
     public boolean appliesToRewrittenRequests() {
         return false;

@@ -37,7 +37,7 @@ record LoginFilter(AuthSpec rule, LoginConfig config, Login login) implements Re
         return config.covers(head.text(head.hostStart, head.hostEnd).toLowerCase(Locale.ROOT));
     }
 
-    /** A service for forward auth may have rules for paths. */
+    /** Returns true for forward auth, because the external service may have its own rules for paths. */
     @Override
     public boolean readsPath() {
         return config.kind() instanceof LoginConfig.Forward;

@@ -24,8 +24,9 @@ sealed interface SharingMessage {
             String shortNames,
             @SkipInvalid Set<InetAddress> addresses) implements SharingMessage {
         /**
-         * Short names of certificates, rejected certificates, lost accounts and the account. These 4,517 names take 49,687 characters, the
-         * addresses 1,600 and the rest 300. A message may have 65,536.
+         * Maximum number of short names in a hello: those of certificates, rejected certificates, lost accounts and the
+         * current account. These 4,517 names take 49,687 characters, the addresses 1,600 and the other fields 300,
+         * which is within the limit of 65,536 for a message.
          */
         static final int MAX_HAVE = CertificateStore.MAX_CERTIFICATES
                 + CertificateStore.MAX_REJECTED
@@ -99,7 +100,7 @@ sealed interface SharingMessage {
 
     /** Asks the receiver to fetch a challenge through its public address, see {@link PreflightCheck}. */
     record CheckRequest(long id, int port, SharedChallenge.Http challenge) implements SharingMessage {
-        /** The receiver makes a URL of them, so only a host name and a port are allowed. */
+        /** The receiver builds a URL from these values, so only a host name and a port number are accepted. */
         public CheckRequest {
             if (!WantedCertificates.isIssuableName(challenge.host()) || port < 1 || port > 65_535) {
                 throw new IllegalArgumentException("not a host name with a port");

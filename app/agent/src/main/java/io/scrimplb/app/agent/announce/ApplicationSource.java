@@ -11,13 +11,15 @@ import java.util.function.Consumer;
 public interface ApplicationSource extends AutoCloseable {
 
     /**
-     * All that a source has now. An application that it had before and lacks now was removed on purpose. So a source that cannot be
-     * read keeps its last applications, and adds a problem.
+     * The complete current contents of a source. An application that is no longer listed counts as deliberately
+     * removed. A source that cannot be read must therefore keep listing its last applications, and add a problem.
      *
-     * @param applications {@linkplain ApplicationDefinition#closed closed} ones stand for definitions that cannot be used
+     * @param applications includes a {@linkplain ApplicationDefinition#closed closed} placeholder for each definition
+     *     that cannot be used
      * @param problems one line each
-     * @param warnings the same for what keeps no application from working as it is written
-     * @param outdated the applications that go on as they were before a problem, by its line
+     * @param warnings one line for each issue that does not prevent an application from working as written
+     * @param outdated for a line of {@code problems}, the applications that keep their previous definition because of
+     *     it
      */
     record Contents(
             List<ApplicationDefinition> applications,

@@ -106,8 +106,9 @@ public final class Overlay {
     }
 
     /**
-     * The address of a stopped container may soon belong to another one, so only a port of this machine stays. The announced options stay
-     * too: they name the index files and the fallback, whose protection also applies to the requests that wait.
+     * Returns the placeholder for an endpoint that has been stopped. Only a port of this machine is kept, because the
+     * address of a stopped container may soon belong to another container. The options are kept because they name the
+     * index files and the fallback, whose protection also applies to requests that wait for the endpoint.
      */
     private static ApplicationDefinition stopped(ApplicationDefinition endpoint) {
         Application application = endpoint.application();

@@ -138,7 +138,10 @@ final class AdminHandler {
                                 headers)));
     }
 
-    /** Names the socket, so that a command which has looked in another state directory can repeat its request there. */
+    /**
+     * Creates the refusal of a change that came without a token. It names the Unix socket, so that a command that
+     * looked for the socket in the wrong state directory can repeat its request there.
+     */
     private RequestRefusedException changeWithoutToken() {
         Optional<Path> path = socket.get();
         Reply refusal = Reply.text(

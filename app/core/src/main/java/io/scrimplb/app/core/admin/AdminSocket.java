@@ -23,7 +23,10 @@ import java.util.stream.IntStream;
  */
 public final class AdminSocket implements AutoCloseable {
 
-    /** The response header in which an admin address that refuses a change names its socket, URL-encoded. */
+    /**
+     * The response header that carries the URL-encoded path of the Unix socket when a change without a token is
+     * refused.
+     */
     public static final String HEADER = "Scrimp-Socket";
 
     /** Processes of one role that may share a state directory. */
@@ -83,7 +86,10 @@ public final class AdminSocket implements AutoCloseable {
                 .toList();
     }
 
-    /** The directory of the socket with this path; empty if no process gives its socket such a path. */
+    /**
+     * Returns the admin socket at a path, or empty if the path is not absolute or does not end with the name of an
+     * admin socket.
+     */
     public static Optional<AdminSocket> at(Path socket) {
         return Optional.ofNullable(socket.getParent())
                 .filter(directory -> socket.isAbsolute() && socket.endsWith(SOCKET))

@@ -29,7 +29,10 @@ public record Caller(String name, Access access, Claims claims, CredentialRef cr
         return equals(SOCKET);
     }
 
-    /** Whether it has shown no token at a loopback address, so that it may change nothing, whatever its {@link #access}. */
+    /**
+     * Returns whether the caller connected to a loopback address without a token. Such a caller may change nothing,
+     * whatever its {@link #access} is.
+     */
     public boolean isAnyLocalUser() {
         return equals(LOCAL);
     }

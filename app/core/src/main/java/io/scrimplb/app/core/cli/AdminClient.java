@@ -233,8 +233,9 @@ public final class AdminClient {
     }
 
     /**
-     * A client for the socket that a process has named when it refused a change. Empty unless a trusted user listens at the address, and the
-     * socket belongs to a process with that address. Otherwise the other end of an SSH tunnel could divert the change to a local process.
+     * Returns a client for the Unix socket that a process named when it refused a change. The result is empty unless
+     * the listener at {@code asked} belongs to a trusted user, and the socket belongs to a process with that admin
+     * address. Without these checks, the far end of an SSH tunnel could divert the change to a local process.
      */
     private Optional<AdminClient> socketNamedIn(byte[] response, InetSocketAddress asked) {
         String text = new String(response, StandardCharsets.ISO_8859_1);

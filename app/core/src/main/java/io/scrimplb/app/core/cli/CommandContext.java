@@ -30,7 +30,7 @@ public record CommandContext(
         return loaders.get();
     }
 
-    /** The log shows only the last word. The prefix makes the level of {@code io.scrimplb} apply. */
+    /** The log shows only the last part of this name. The prefix makes the log level of {@code io.scrimplb} apply. */
     private static final String LOGGER = "io.scrimplb.app.Main";
 
     /** Prints a hint on standard error if a person reads the output. */

@@ -80,7 +80,10 @@ public record ApplicationDefinition(
         return at(Application.NO_PORT, application.closed(0).endpoint());
     }
 
-    /** Returns the static backend that takes the place of this one. It has the protection of both. */
+    /**
+     * Returns {@code next} as the replacement for this static backend, extended so that it has the protection of both
+     * definitions.
+     */
     public ApplicationDefinition replacedBy(ApplicationDefinition next) {
         Mapping settings = SettingsLayers.replace(next.settings(), settings());
         ApplicationOptions options =
@@ -91,7 +94,10 @@ public record ApplicationDefinition(
         return next.withApplication(next.application.withOptions(options));
     }
 
-    /** Whether two definitions may have the same name. If their routes differ, the name was most likely copied by mistake. */
+    /**
+     * Returns whether two definitions describe different endpoints of one application, and so may share a name. If
+     * their routes differ, the name was most likely copied by mistake.
+     */
     boolean isAnotherEndpointOf(ApplicationDefinition other) {
         boolean samePlace = application.applicationPort() == other.application.applicationPort()
                 && local.equals(other.local)

@@ -43,8 +43,9 @@ public record ApplicationSettings(
     }
 
     /**
-     * Whether the routes of an application with this filter stay closed when it is gone. That is so for all protection but a limit for bodies,
-     * which only says what this application can take.
+     * Returns whether this filter causes the routes of its application to stay closed after the application has gone.
+     * That is true of every protecting filter except the body size limit, which only expresses what this particular
+     * application can handle.
      */
     public static boolean outlastsItsApplication(FilterSpec filter) {
         return filter.protects() && !(filter.unconditional() instanceof BodyLimitFilter);

@@ -66,8 +66,9 @@ public final class ConfigWarnings {
     }
 
     /**
-     * One line for each {@code auth} of these applications that cannot use its login. It is for a check in advance: a running load balancer
-     * reports that itself. A file that is not a load balancer's cannot know the logins, so its line says what they have to be.
+     * Returns a warning for each {@code auth} filter of these applications that cannot use its login. This is for
+     * checking a configuration in advance; a running load balancer reports such problems itself. Logins are defined
+     * only on load balancers, so for any other configuration the warning states which login is required.
      */
     public static List<String> ofLogins(ScrimpConfig config, List<ApplicationDefinition> applications) {
         List<LoginConfig> logins = config.loadBalancer().logins();

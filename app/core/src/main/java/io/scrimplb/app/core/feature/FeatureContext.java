@@ -86,8 +86,9 @@ public final class FeatureContext {
     }
 
     /**
-     * Makes resources wait until this load balancer has caught up, 5 s at most, before they change anything. A change then has a later
-     * timestamp than those that other load balancers have acknowledged before. Resources that only read do not wait.
+     * Wraps resources so that a change waits, for at most 5 seconds, until this load balancer has caught up with its
+     * peers. The change then gets a later timestamp than any change that the peers have already acknowledged. GET
+     * requests do not wait.
      */
     public List<Resource> afterCatchUp(List<Resource> changing) {
         return changing.stream()

@@ -3,7 +3,10 @@ package io.scrimplb.app.core.feature;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The order in which features take one of their steps. A feature module places its features relative to those that are already there. Not thread-safe. */
+/**
+ * The order in which features go through one step of their life cycle, such as starting or stopping. A feature module
+ * inserts its features relative to those that are already listed. Not thread-safe.
+ */
 public final class FeatureOrder {
     private final List<Feature> features = new ArrayList<>();
 

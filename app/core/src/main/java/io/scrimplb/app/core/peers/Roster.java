@@ -38,7 +38,7 @@ public final class Roster implements AutoCloseable {
     /** Between two messages without news, which repair a loss and keep the clocks in step. */
     static final Duration REPEAT = Duration.ofSeconds(15);
 
-    /** Between two requests for the clock of a load balancer that has joined. */
+    /** Interval between requests for the clock of a load balancer that has joined. */
     private static final Duration RETRY = Duration.ofMillis(250);
 
     /** Number of unanswered requests after which this load balancer stops asking. They take 5 s. */
@@ -112,8 +112,9 @@ public final class Roster implements AutoCloseable {
     }
 
     /**
-     * Whether this load balancer has learned the clocks of those that it found when it joined, or has given up after 5 s. Until then, a slow
-     * clock would give its changes timestamps that lose against earlier changes. Load balancers that join later do not make it false again.
+     * Returns whether this load balancer has learned the clocks of the peers that it found when it joined, or has given
+     * up after 5 seconds. Until then, if its own clock is slow, its changes would get timestamps that lose against
+     * earlier changes. The result stays true when further peers join.
      */
     public synchronized boolean knowsClocks() {
         return !joining || unheard.isEmpty();
@@ -254,7 +255,10 @@ public final class Roster implements AutoCloseable {
         topic.broadcast(message);
     }
 
-    /** Members get a new view at different moments, so a message that was sent unasked may have come too early and been dropped. */
+    /**
+     * Asks the peers that have not been heard yet for their clocks. Members learn of a join at slightly different
+     * times, so the message that a peer sends on its own may have arrived too early and been dropped.
+     */
     private void askForClocks(int requestsLeft) {
         List<String> silent;
         synchronized (this) {

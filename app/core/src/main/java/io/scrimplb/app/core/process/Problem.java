@@ -47,7 +47,7 @@ public record Problem(
     /** The condition of a list that leaves problems out. */
     public static final String FULL = "full";
 
-    /** The paths of an application that is gone, or cannot be read, answer 503. */
+    /** The condition of an application whose paths answer 503, because it is gone or its definition cannot be read. */
     public static final String CLOSED = "closed";
 
     /** Errors first, then the oldest. */

@@ -24,7 +24,11 @@ final class CgiVariables {
 
     private CgiVariables() {}
 
-    /** All but CONTENT_LENGTH, which is known when the body has arrived. The query has its question mark, or is empty. */
+    /**
+     * Returns all CGI variables except CONTENT_LENGTH, which is not known until the body has arrived.
+     *
+     * @param query the query with its leading question mark, or an empty string
+     */
     static Map<String, String> of(
             HttpRequest request, String query, Resolver.Script script, String root, InetAddress peer) {
         HttpHeaders headers = request.headers();

@@ -71,7 +71,8 @@ final class DocumentRoot {
     }
 
     /**
-     * Looks for a file or directory. A link that leads out, or to a hidden name, looks the same as one that leads nowhere.
+     * Looks up a file or directory. A symbolic link that points outside the root, or to a hidden name, is treated as
+     * missing.
      *
      * @param path as in {@link RequestPath#decoded}
      */

@@ -133,7 +133,10 @@ public final class DnsSchema implements ConfigSection {
         return DNS;
     }
 
-    /** A process that only orchestrates has no port for clients, so it is never handed out. */
+    /**
+     * Turns off {@code hand-out} for a process that only orchestrates. It has no ports for clients, so its address must
+     * not appear in DNS answers.
+     */
     @Override
     public Optional<ConfigNode.Mapping> fromFlags(Overrides flags) {
         ValueOrigin origin = new ValueOrigin.Flag("orchestrator");

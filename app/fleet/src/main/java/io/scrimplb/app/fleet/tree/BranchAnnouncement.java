@@ -141,7 +141,10 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
         return new BranchAnnouncement(applications, problems);
     }
 
-    /** The routes that the parents have to keep closed. They cannot tell by themselves, because a child announces no filters. */
+    /**
+     * Returns placeholders for the routes that the parents have to keep closed. A parent cannot work these out, because
+     * a child does not announce its filters.
+     */
     static List<Application> closed(Member self, List<ClosedPath> entries) {
         List<Application> closed = new ArrayList<>();
         for (ClosedPath entry : entries) {
@@ -161,8 +164,8 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
     }
 
     /**
-     * The applications that lead to the same program as another one, each with a name for its group. Parents cannot tell by themselves,
-     * because each application has a port of its own.
+     * Groups the applications that lead to the same program, and maps each of their names to the name of its group. A
+     * parent cannot work this out, because the child gives each application its own port.
      */
     private static Map<String, String> sharedPrograms(List<ExportedUpstream> served) {
         Map<String, String> firstUsers = new HashMap<>();

@@ -48,7 +48,8 @@ public final class Doctor {
     }
 
     /**
-     * @param known the list of problems. It comes first, and no check says "ok" about a matter in which it has something
+     * @param known supplies the known problems. They are listed first, and no check reports "ok" for a subject that has
+     *     one
      * @param checks called for each run, so that the checks take no memory until somebody asks for them
      */
     Doctor(Callable<List<Diagnosis>> known, Supplier<List<Check>> checks, Duration limit) {

@@ -56,7 +56,10 @@ public final class PeerProbe implements Feature {
      */
     record Observation(String version, Duration ahead, Map<Integer, Result> ports) {}
 
-    /** @param ports those of {@link #quic} are negative. Invalid ports, and those beyond the limit, are left out */
+    /**
+     * @param ports the ports to probe, with {@link #quic} ports as negative numbers. Invalid ports, and those beyond
+     *     the limit, are dropped
+     */
     private record Request(String id, List<Integer> ports) {
         Request {
             ports = ports.stream()

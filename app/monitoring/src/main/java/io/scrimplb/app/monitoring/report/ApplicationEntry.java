@@ -61,7 +61,7 @@ public record ApplicationEntry(
     }
 
     /**
-     * Whether an endpoint is fit for requests. If several facts speak against it, this is the fact that a person should know first.
+     * The state of an endpoint. If it is unfit for several reasons, this is the most important one.
      *
      * @param state {@code fit} or the label of an {@link EndpointFact}
      * @param since null if the endpoint is fit

@@ -75,7 +75,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     /** The outcome of passing the latest policy to the control loop. It is a Boolean, so that it keeps no status in memory. */
     private volatile CompletableFuture<Boolean> policyApplied = CompletableFuture.completedFuture(true);
 
-    /** The same for the static applications. */
+    /** The outcome of passing the latest static applications to the control loop. */
     private volatile CompletableFuture<Boolean> applicationsApplied = CompletableFuture.completedFuture(true);
 
     private volatile LoadedConfig loaded;
@@ -249,7 +249,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         }
     }
 
-    /** The routes that can be made out of the static backends that were left out. */
+    /** Returns closed applications for the routes that are recognisable in the invalid static backends. */
     private static List<Application> unreadableBackends(Configuration all, SharedConfig read) {
         List<Application> closed = new ArrayList<>();
         all.contents("static-backends").forEach((name, text) -> {
@@ -333,9 +333,9 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     /**
-     * Reads the file again, and waits until the proxy uses it, {@value #RELOAD_SECONDS} s at most.
+     * Reloads the configuration file, and waits up to {@value #RELOAD_SECONDS} seconds until the proxy uses it.
      *
-     * @param others gets a valid configuration too
+     * @param others also gets the new configuration, if it is valid
      */
     synchronized Reload reload(Consumer<LoadedConfig> others) {
         Reload result = watch.reload(fresh -> {

@@ -254,7 +254,8 @@ public final class BalancerCore {
         this.placements = Feature.onOpen(to -> to.addListener(answers));
         this.proxyShutdown = Feature.onClose(proxy::close);
 
-        // The peers and the readiness have to get a view before the routing, which gets it through the tunnels.
+        // The peers and the readiness check must see a new cluster view before the routing does. The routing gets its
+        // views through the tunnels feature.
         opening.last(stateFiles, cluster, credentials, access, config, readiness, local, tunnels);
         opening.last(
                 conditions,
@@ -270,7 +271,7 @@ public final class BalancerCore {
         opening.last(Feature.onOpen(to -> {
             to.addResources(CredentialResources.of(access));
             revocations.begin(registry);
-            // Before anything of an earlier run is restored.
+            // The registry needs the tenants' domains before it restores any state of an earlier run.
             registry.tokenDomains(tenantDomains.follow());
         }));
         opening.last(api(rollouts, leases, uncovered), admin);
@@ -278,12 +279,13 @@ public final class BalancerCore {
         // No client is accepted if the admin port or the cluster port is in use.
         starting.last(admin, cluster, Features.OTHERS);
         starting.last(Feature.onStart(() -> closed.takeOver(config.policy(), savedBackends)));
-        // The routing opens the ports for clients, with what the others have read.
+        // The routing starts after the other features, because it opens the client ports with the state that they have
+        // loaded.
         starting.last(routing, Feature.onStart(cluster::publish), readiness);
 
-        // New clients go elsewhere, while the routes still follow the cluster.
-        // The routes freeze before the cluster is left, or its backends would seem to be gone.
-        // When the tunnels end, the cluster port is closed, so the backends look for the next process.
+        // Readiness ends first, so that new clients go elsewhere while the routes still follow the cluster. The routes
+        // are frozen before the cluster is left, because all backends would otherwise seem to be gone. The tunnels end
+        // after the cluster port has closed, so that the backends reconnect to the next process.
         leaving.last(readiness, Features.OTHERS, cluster, tunnels);
 
         // The state files close after everything that may still write.
@@ -511,32 +513,44 @@ public final class BalancerCore {
         return context;
     }
 
-    /** The feature that opens the ports for clients. It has a place in the orders of opening and starting. */
+    /**
+     * Returns the feature that opens the ports for clients. It is listed in {@link #opening} and {@link #starting}, so
+     * other features can be placed relative to it.
+     */
     public Routing routing() {
         return routing;
     }
 
-    /** The feature that decides whether clients may be sent here. It has a place in all four orders. */
+    /**
+     * Returns the feature that decides whether clients may be sent here. It is listed in {@link #opening},
+     * {@link #starting}, {@link #leaving} and {@link #stopping}.
+     */
     public Readiness readiness() {
         return readiness;
     }
 
-    /** The feature that tells a member what has become of its application. It has a place in the order of opening. */
+    /** Returns the feature that tells a member how its application is routed. It is listed in {@link #opening}. */
     public Feature placements() {
         return placements;
     }
 
-    /** The feature that closes the proxy. It has a place in the order of stopping. */
+    /** Returns the feature that closes the proxy. It is listed in {@link #stopping}. */
     public Feature proxyShutdown() {
         return proxyShutdown;
     }
 
-    /** All features. Problems are listed in this order, and cluster events arrive in it. */
+    /**
+     * Returns the order in which all features are opened. Their problems are listed, and they receive cluster events,
+     * in the same order.
+     */
     public FeatureOrder opening() {
         return opening;
     }
 
-    /** The features whose place matters at the start. The others take the place of {@link Features#OTHERS}. */
+    /**
+     * Returns the order in which features are started. Features that are not listed start at the position of
+     * {@link Features#OTHERS}.
+     */
     public FeatureOrder starting() {
         return starting;
     }

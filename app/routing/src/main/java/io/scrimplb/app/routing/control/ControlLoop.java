@@ -85,7 +85,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     /** Whether the output needs the spec even if it has not changed. */
     private boolean wanted = true;
 
-    /** Whether a failure may have kept changes from the proxy. The next successful swap ends that. */
+    /** Whether the proxy may be missing changes because of a failure. The next successful swap clears this flag. */
     private boolean behind;
 
     private Set<String> unbound = Set.of();
@@ -167,7 +167,8 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
             Predicate<Registry> own =
                     known -> known.self(self, ports) | known.announced(self, announcement, Registry.OWN);
             ownAtStart = own;
-            // Another thread may be in start() and miss the field. Clients are let in only after this event.
+            // Post the announcement as an event too, because another thread may be in start() and miss the field.
+            // Clients are admitted only after this event has been handled.
             mailbox.post(new Mailbox.RegistryEvent(own));
         }
     }

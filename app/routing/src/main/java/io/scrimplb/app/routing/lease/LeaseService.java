@@ -252,7 +252,8 @@ public final class LeaseService implements Feature {
             Map<String, Long> versions = new HashMap<>();
             ids.forEach(id -> versions.put(id, table.end(id, System.nanoTime())));
             changed();
-            // Without a lease to end, an earlier removal may still be on its way.
+            // Wait for the control loop even if there is no lease to end, because an earlier removal may still be
+            // pending.
             CompletableFuture<?> removed = control.change(registry -> false);
             for (String id : ids) {
                 removed = CompletableFuture.allOf(removed, applied.get(id));

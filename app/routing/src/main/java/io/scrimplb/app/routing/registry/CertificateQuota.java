@@ -21,8 +21,8 @@ final class CertificateQuota {
      */
     static final int MAX_NAMES_PER_TOKEN = 50;
     /**
-     * Names of all members with join tokens: half of the names that the module {@code acme} handles, so that the
-     * others keep room.
+     * Maximum number of certificate names for all members with join tokens together. This is half of what the
+     * {@code acme} module handles, which leaves room for the operator's names.
      */
     static final int MAX_LIMITED_NAMES = 1_000;
     /** How long a name counts after it was given up: the time over which Let's Encrypt counts orders. */

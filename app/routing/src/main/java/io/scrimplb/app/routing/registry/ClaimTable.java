@@ -89,7 +89,10 @@ final class ClaimTable {
         apply(new Change(application, false, after, ++sequence), before);
     }
 
-    /** The same for the {@link ClosedPaths} of an application, which are kept apart from its other claims. */
+    /**
+     * Replaces the claims that {@link ClosedPaths} has made for an application. They are kept separately from its other
+     * claims.
+     */
     void replaceClosed(
             String application, Collection<RouteClaim.Request> before, Collection<RouteClaim.Request> after) {
         apply(new Change(application, true, after, ++sequence), before);

@@ -91,7 +91,11 @@ final class EndpointOffers {
                 all.size() == 1 ? List.of() : all);
     }
 
-    /** An entry that is left out has to be recognised when the others, and their routes, have gone. So it keeps its own hash. */
+    /**
+     * Converts the offers of single endpoints to entries of one joint offer. An entry whose routes differ from the
+     * joint routes keeps its own definition hash, so that it is still recognised as a {@linkplain Rivals rival} after
+     * the other entries have gone.
+     */
     private static List<Offer.Entry> asEntries(Map<InetSocketAddress, Offer> accepted, RouteSet joined) {
         List<Offer.Entry> all = new ArrayList<>();
         accepted.forEach((at, offer) -> all.add(new Offer.Entry(

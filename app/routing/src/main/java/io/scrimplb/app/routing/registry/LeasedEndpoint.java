@@ -24,7 +24,7 @@ import java.util.TreeSet;
 public record LeasedEndpoint(String id, InetAddress address, Application application, MemberFacts facts) {
     /** Is in no handle of a member. */
     private static final char MARK = '@';
-    /** Before the digest of what a token allows. No name or address has it. */
+    /** Precedes the digest of the token's rights in an ID. This character cannot occur in a name or an address. */
     private static final char TOKEN = '~';
     /** Hexadecimal digits of that digest. With 96 bits, nobody can find domains that give the id of another tenant. */
     private static final int OWNER_DIGITS = 24;
@@ -42,7 +42,10 @@ public record LeasedEndpoint(String id, InetAddress address, Application applica
         return endpoint + TOKEN + JdkCrypto.hex(digest).substring(0, OWNER_DIGITS);
     }
 
-    /** Whether a caller may see and end it: one without limits, or one whose token names the same domains and ports. */
+    /**
+     * Returns whether a caller may see and end this lease. The caller needs unlimited rights, or a token for the same
+     * domains and ports as the token that created the lease.
+     */
     public boolean belongsTo(Claims caller) {
         return caller.unlimited()
                 || (!facts.claims().unlimited() && owner(caller).equals(owner(facts.claims())));

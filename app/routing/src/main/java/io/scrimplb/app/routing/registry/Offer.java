@@ -98,7 +98,10 @@ record Offer(
         return !endpoints.isEmpty() || onlyResponds();
     }
 
-    /** A hash of its owner, its routes and its own settings. Another address, version or source does not change it. */
+    /**
+     * Returns a hash of the offer's owner, routes and own settings. It does not depend on the address, version or
+     * source.
+     */
     String definitionHash() {
         return terms.definitionHash() != null
                 ? terms.definitionHash()
@@ -106,7 +109,7 @@ record Offer(
                         new TreeSet<>(routes.hosts()), routes.paths(), terms.written(), rights, isChild()));
     }
 
-    /** A hash of its endpoints. A restart of either side does not change it. */
+    /** Returns a hash of the endpoint addresses. It stays the same when the backend or the load balancer restarts. */
     String endpointsHash() {
         return hash(endpoints.stream()
                 .map(one -> one.getAddress().getHostAddress() + ':' + one.getPort())

@@ -42,7 +42,10 @@ final class OfferIntake {
         this.applications = applications;
     }
 
-    /** Replaces what offers are checked against. All offers have to be replaced after it. */
+    /**
+     * Sets the policy and the token domains against which offers are validated. The caller must then submit all offers
+     * again.
+     */
     void policy(ClaimPolicy next, TokenDomains tokens) {
         validator = new OfferValidator(next, tokens);
     }
@@ -128,7 +131,10 @@ final class OfferIntake {
                 .toList();
     }
 
-    /** Empty if the owner may have none of its routes. */
+    /**
+     * Describes an announced application for {@link ClosedPaths}. Returns empty if it would close routes and its owner
+     * has no right to any of them.
+     */
     private Optional<ClosedPaths.Definition> definition(String source, Application application, Claims rights) {
         String name = validator.name(application, rights);
         ClosedPath.Place place = ClosedPath.Place.of(application, false);

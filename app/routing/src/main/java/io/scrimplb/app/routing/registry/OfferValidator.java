@@ -271,16 +271,17 @@ final class OfferValidator {
         return protocol == ApplicationProtocol.TLS ? policy.tls().httpsPort() : policy.defaultListenPort();
     }
 
-    /** The routes of a place that an owner may have. */
+    /** Returns those routes of a place that an owner with the given rights may claim. */
     RouteSet routes(ClosedPath.Place place, Claims rights) {
         Request request = new Request(place.listenPort(), place.domains(), place.paths(), place.permitted(), rights);
         return routes("", place.protocol(), request, new ArrayList<>());
     }
 
     /**
-     * Whether an application has protection that another one may lack. Settings that cannot be read count as protection.
+     * Returns whether an application has protection beyond the default filters that all applications get. Settings that
+     * cannot be read count as protection.
      *
-     * @param own the settings that it sets itself; null for none
+     * @param own the application's own settings, or null if it has none
      */
     boolean isProtected(String name, @Nullable String own) {
         List<FilterSpec> common = policy.defaults().settings().filters();
@@ -476,7 +477,7 @@ final class OfferValidator {
         return listed(names, MAX_LISTED);
     }
 
-    /** The same with another limit for the number of names. */
+    /** Joins up to {@code limit} names with commas for a message, and says how many more there are. */
     static String listed(List<String> names, int limit) {
         StringBuilder text = new StringBuilder();
         for (String name : names.subList(0, Math.min(limit, names.size()))) {

@@ -169,7 +169,7 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
                 : Effects.NONE;
     }
 
-    /** As many of the routes as an answer names. */
+    /** Returns the first {@link #MAX_ROUTES} routes, for use in an answer. */
     private static List<Route> first(RouteSet routes) {
         return routes.hosts().stream()
                 .flatMap(host ->

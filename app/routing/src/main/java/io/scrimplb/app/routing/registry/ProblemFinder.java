@@ -212,7 +212,7 @@ final class ProblemFinder {
         return findings;
     }
 
-    /** Names the command with which the operator lets in an offer that is kept out. */
+    /** Returns a hint that names the command with which the operator can admit an offer that is being kept out. */
     private static String wayIn(RegisteredApplication application, Offer offer) {
         ApplicationVersion version = offer.terms().version();
         // No promotion overrules the filters of a static backend.
@@ -269,7 +269,10 @@ final class ProblemFinder {
         return findings;
     }
 
-    /** With the name of its container or address, because one backend may offer several. */
+    /**
+     * Names an offer in a message. The endpoint name is included, because one backend may offer several containers or
+     * addresses.
+     */
     private static String called(Offer offer) {
         String endpoint = offer.terms().endpointName();
         return offer.source() + (endpoint.isEmpty() ? "" : " (" + endpoint + ")");

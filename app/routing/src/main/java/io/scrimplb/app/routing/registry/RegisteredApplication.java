@@ -55,15 +55,16 @@ final class RegisteredApplication {
     private Rivals rivals = Rivals.NONE;
 
     /**
-     * Offers whose definition was a rival, until a source that was serving the application switched to it. That makes it a new definition.
-     * They are kept here until the {@link ClosedPaths} have recorded the change and call {@link #keepOut}.
+     * Offers whose definition was a rival until a source that was serving the application switched to it, which makes
+     * it a new definition. They stay in this list until {@link ClosedPaths} has recorded the change and calls
+     * {@link #keepOut}.
      */
     private List<Offer> adopted = List.of();
 
     private @Nullable ApplicationProtocol protocol;
     private RolloutPlan plan = RolloutPlan.NONE;
 
-    /** Whether an offer has changed since a plan was made that divides the versions. */
+    /** Whether an offer has changed since the current plan was made, if that plan splits requests between versions. */
     private boolean planIsOutdated;
 
     private RolloutState decisions = RolloutState.UNKNOWN;
@@ -347,7 +348,9 @@ final class RegisteredApplication {
         return speaksTheProtocol(offer) && !isExcluded(offer) && !isKeptOut(offer);
     }
 
-    /** Replaces the rivals of the {@link ClosedPaths} with this name. */
+    /**
+     * Sets the rivals that {@link ClosedPaths} has recorded for this application's name. Their offers get no requests.
+     */
     void keepOut(Rivals next, Instant now) {
         adopted = List.of();
         if (!next.equals(rivals)) {
@@ -360,13 +363,19 @@ final class RegisteredApplication {
         return rivals.keepsOut(offer);
     }
 
-    /** Whether nothing serves it, although an offer that is kept out could. */
+    /**
+     * Returns whether the application has no usable offer, but has a rival of the same owner that {@code scrimp remove}
+     * would admit.
+     */
     boolean waitsForRemoval() {
         return availableOffers().stream().noneMatch(Offer::answers)
                 && offers.values().stream().anyMatch(offer -> isKeptOut(offer) && !rivals.isForeign(offer));
     }
 
-    /** Removes the rivals that a change of the offers or a person's decision has settled. */
+    /**
+     * Returns {@code known} without the rivals that have become obsolete through a change of the offers or an
+     * operator's decision.
+     */
     Rivals withoutSettled(Rivals known) {
         if (known.waiting().isEmpty()) {
             return known;
@@ -377,16 +386,20 @@ final class RegisteredApplication {
     }
 
     /**
-     * Adds the entries that must not replace the filters of the decisive offer when that disappears. A later version is a new definition, so
-     * it is not added unless it was replaced. With the same version, an away holder for which the decisive offer only stands in
-     * is not added either.
+     * Returns {@code known} plus the entries that must not take over when the decisive offer, whose filters are in
+     * force, disappears. These are the entries with different filters and the same or an earlier version.
+     *
+     * <p>A later version counts as a new definition, and is added only if it has been replaced. An entry with the same
+     * version is not added if it belongs to a {@linkplain FilterHolders holder} that is away, because the decisive
+     * offer only stands in for that holder.
      */
     Rivals withLeftOut(Rivals known, Offer decisive) {
         Rivals next = known;
         for (Offer entry : entries(allOffers().stream().filter(this::isInUse).toList())) {
             ApplicationVersion version = entry.terms().version();
             int age = decisive.terms().version().compareTo(version);
-            // If both wait, as after a start, it is not known yet which of them protects the application.
+            // If both versions are held back, as after a restart, it is not yet known which of them protects the
+            // application.
             boolean undecided = isHeldBack(decisive) && isHeldBack(entry);
             boolean outdated = age == 0
                     ? offers.containsKey(entry.source()) || holders.isStranger(entry)
@@ -398,7 +411,9 @@ final class RegisteredApplication {
         return next;
     }
 
-    /** Whether it has more than one endpoint or source, those of away backends included. */
+    /**
+     * Returns whether the application has more than one endpoint or source, counting those of backends that are away.
+     */
     boolean hasSeveralEntries() {
         return entries(allOffers()).size() > 1;
     }
@@ -442,7 +457,10 @@ final class RegisteredApplication {
         return offer -> decisive.isEmpty() || FilterHolders.admits(decisive.get(), offer);
     }
 
-    /** The offers in use, then the retained ones, whatever their filters are. One for each entry. */
+    /**
+     * Returns the offers in use followed by the retained offers, split by endpoint. Rivals are excluded, but offers
+     * with different filters are not.
+     */
     private List<Offer> availableOffers() {
         List<Offer> serving = new ArrayList<>();
         offersInUse().forEach(offer -> serving.addAll(offer.byEndpoint()));
@@ -453,12 +471,17 @@ final class RegisteredApplication {
         return serving;
     }
 
-    /** The offer whose settings hold for all: of the candidates with the filters in force, the first with the current version, else the first. */
+    /**
+     * Returns the offer whose settings apply to the whole application. It is one of the {@link #candidates} that have
+     * the filters in force, preferably one with the current version.
+     */
     Optional<Offer> decisiveOffer() {
         return decisiveAmong(candidates());
     }
 
-    /** Removes the candidates with other filters from the list. */
+    /**
+     * Chooses the decisive offer. As a side effect, the candidates with different filters are removed from the list.
+     */
     private Optional<Offer> decisiveAmong(List<Offer> candidates) {
         if (candidates.size() > 1) {
             holders.choose(candidates).ifPresent(chosen -> candidates.removeIf(offer -> !offer.hasFiltersOf(chosen)));
@@ -509,7 +532,10 @@ final class RegisteredApplication {
         return Optional.ofNullable(lastFilters);
     }
 
-    /** Of the available offers with settings: the operator's, else those of members with the cluster secret, else all. */
+    /**
+     * Returns the most trusted of the available offers that have settings: the static backends if there are any,
+     * otherwise the offers with unlimited rights, and otherwise all of them.
+     */
     List<Offer> mostTrusted() {
         List<Offer> serving = availableOffers();
         serving.removeIf(offer -> offer.terms().settings().isEmpty());
@@ -562,7 +588,7 @@ final class RegisteredApplication {
                 .max(Comparator.comparing(offer -> offer.terms().version()))
                 .map(RegisteredApplication::rollout)
                 .orElse(RolloutSettings.DEFAULT);
-        // A version with other filters has to be known, so that it can be promoted.
+        // Include versions that are kept out because of their filters, so that the operator can promote them.
         Stream<Offer> keptOut = offers.values().stream()
                 .filter(offer -> speaksTheProtocol(offer) && !isExcluded(offer))
                 .flatMap(offer ->
@@ -644,8 +670,9 @@ final class RegisteredApplication {
     }
 
     /**
-     * The offers whose routes count. Those of a version that waits would lead to another version, or take clients from others. An outdated
-     * plan ends no claim, because the application would lose its turn to another one that asks for the same route.
+     * Returns the offers whose routes are claimed. A version that is waiting claims no routes, because their requests
+     * would go to another version or be taken from other applications. While the plan is outdated, existing claims are
+     * kept, because the application would otherwise lose its priority over another one that wants the same route.
      */
     private List<Offer> serving(List<Offer> among) {
         return plan.split().groups().isEmpty()

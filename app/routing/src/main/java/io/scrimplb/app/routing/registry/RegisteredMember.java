@@ -159,7 +159,10 @@ final class RegisteredMember {
         return announcement != null && !announcement.applications().isEmpty();
     }
 
-    /** What the next run of this process should know of it; empty without applications, and for this process itself. */
+    /**
+     * Returns what has to be saved about this member for the next run. It is empty if the member has no applications or
+     * is this process itself.
+     */
     Optional<SavedBackend> saved() {
         return !self && hasApplications() && announcement != null && facts != null
                 ? Optional.of(new SavedBackend(

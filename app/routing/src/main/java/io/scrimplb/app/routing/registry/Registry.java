@@ -290,7 +290,10 @@ public final class Registry {
         return Optional.of(removals);
     }
 
-    /** Takes closed paths of an earlier run, of another load balancer, or of {@link #removals}. Of two entries, the later one counts. */
+    /**
+     * Merges closed paths from an earlier run, from another load balancer, or from {@link #removals}. If an entry is
+     * already known, the newer copy wins.
+     */
     public boolean mergeClosedPaths(List<ClosedPath> entries) {
         List<ClosedPath> taken = applications.closed().merge(entries, clock.instant());
         taken.stream()
@@ -308,7 +311,10 @@ public final class Registry {
         backends.forEach(backend -> intake.closePathsOf(backend, clock.instant()));
     }
 
-    /** Forgets what backends that are away have offered of a removed application, and what is remembered of it. */
+    /**
+     * Forgets everything that is remembered about a removed application, including the last offers of backends that are
+     * away.
+     */
     private void forgetRemoved(ClosedPath entry) {
         for (RegisteredMember known : members.away()) {
             Announcement last = known.announcement;
@@ -436,14 +442,17 @@ public final class Registry {
         return endpoints;
     }
 
-    /** Replaces the domains that the valid tokens of tenants name. A tenant gets no host that one of them covers more specifically. */
+    /**
+     * Sets the domains of all valid tenant tokens. A tenant does not get a host that another tenant's token covers more
+     * specifically.
+     */
     public boolean tokenDomains(Set<String> domains) {
         if (domains.equals(tokens.domains())) {
             return false;
         }
         tokens = new TokenDomains(domains);
         intake.policy(policy.claims(), tokens);
-        // The application of a tenant is named after the hosts that it may have.
+        // A tenant's application is named after the hosts that it may claim, and those may have changed.
         applications.rename(this::updateAllOffers, clock.instant());
         stale = true;
         return true;

@@ -37,7 +37,7 @@ final class RouteAssignment {
     /** The upstream of all {@link ClosedPaths} for HTTP. No application can have this name. */
     static final String CLOSED = "scrimp:closed";
 
-    /** The same for TLS that is passed on. */
+    /** The upstream of all {@link ClosedPaths} for TLS passthrough. */
     static final String CLOSED_TLS = "scrimp:closed-tls";
 
     private static final List<String> ROOT = List.of("/");
@@ -323,7 +323,7 @@ final class RouteAssignment {
                         && other.paths().contains("/")
                         && claims.port(other).forwards(other.kind(), above)
                         && refusal(above, other).isEmpty()) {
-                    // This wildcard may have the host, and no request gets past it to a wider one.
+                    // This wildcard is allowed to serve the host, so no request reaches a wider wildcard.
                     settled.add(other.port());
                 }
             }
@@ -366,7 +366,10 @@ final class RouteAssignment {
         return withoutClosed(host, claim, free, admitted);
     }
 
-    /** Leaves out the paths that a protected application keeps from one of its {@link Rivals}. */
+    /**
+     * Returns {@code paths} without those that the claimant must not get because it is one of the {@link Rivals} of a
+     * protected application.
+     */
     private List<String> withoutClosed(String host, RouteClaim claim, List<String> paths, List<RouteClaim> admitted) {
         Set<ClosedPaths.Key> entries = obstacles.get(claim.claimant().application());
         if (entries == null) {

@@ -183,7 +183,8 @@ final class RoutingTable {
                 .map(applications.applications()::get)
                 .filter(Objects::nonNull)
                 .forEach(application -> application.derived().planned = false);
-        // The plan decides whose filters are in force, and so who the rivals are. New rivals change the plan in turn.
+        // Plan twice. The version plan decides whose filters are in force, and therefore which offers are rivals. New
+        // rivals can in turn change the plan.
         planVersions(now);
         applications.closed().followRivals(applications.applications(), now);
         planVersions(now);

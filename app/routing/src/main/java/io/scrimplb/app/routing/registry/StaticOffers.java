@@ -70,7 +70,10 @@ final class StaticOffers {
         table.closed().define(Offer.STATIC, definitions, now);
     }
 
-    /** Each static backend is a source of its own for the {@link ClosedPaths}, because they change one by one. */
+    /**
+     * Returns the source under which {@link ClosedPaths} knows a static backend. Each is a separate source, because
+     * static backends change one at a time.
+     */
     static String source(String name) {
         return Offer.STATIC + '/' + name;
     }

@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The domains that the valid tokens of tenants name. The most specific token owns a host even while its holder offers nothing, so a wider
- * token gains nothing when that holder restarts.
+ * The domains of all valid tenant tokens. A host belongs to the token that covers it most specifically, even while the
+ * holder of that token offers nothing. A tenant with {@code *.example.com} therefore does not get
+ * {@code blog.example.com} while that site's backend restarts.
  *
  * @param domains as in {@link Claims#domains}
  */

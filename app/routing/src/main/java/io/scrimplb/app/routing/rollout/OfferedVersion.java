@@ -69,7 +69,7 @@ public record OfferedVersion(
         return leftOutAfter.isPresent() && !state.isAskedFor(version, leftOutAfter.getAsLong());
     }
 
-    /** Endpoints that are left out do not count beside others of their version. */
+    /** Combines two offers of the same version. If only one of them is left out, it is ignored. */
     private OfferedVersion join(OfferedVersion other) {
         if (leftOutAfter.isPresent() != other.leftOutAfter.isPresent()) {
             return leftOutAfter.isPresent() ? other : this;

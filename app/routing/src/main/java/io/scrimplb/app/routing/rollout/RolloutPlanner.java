@@ -67,7 +67,8 @@ final class RolloutPlanner {
         if (!planner.admitted.isEmpty()) {
             planner.divide();
         }
-        // If no version serves, the filters of one that waits apply, and those may protect less.
+        // Ignore the pin while no version serves. The filters of a waiting version apply then, and they may give less
+        // protection.
         Optional<HashKey> pin = planner.admitted.isEmpty() ? Optional.empty() : pin(offered);
         return planner.result(standIns, elsewhere.mayAnswerElsewhere(), pin);
     }

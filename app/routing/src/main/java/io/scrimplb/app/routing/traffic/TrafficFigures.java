@@ -10,11 +10,11 @@ import java.util.Optional;
 import java.util.StringTokenizer;
 
 /**
- * {@link TrafficStats} as JSON has them. Percentiles cannot be added, so load balancers send each other the latencies instead, and only a
- * client gets percentiles. There are no percentiles without requests.
+ * The JSON form of {@link TrafficStats}. Percentiles cannot be added up, so load balancers send each other latency
+ * histograms, and only API clients get percentiles. The percentiles are absent if there were no requests.
  *
- * @param latencies pairs of a bucket and its number of requests, such as {@code 17 5 18 1}. This is a text because an object would take most of
- *     the time that is needed to read a response.
+ * @param latencies pairs of a bucket index and its number of requests, such as {@code 17 5 18 1}. It is a string
+ *     because parsing a JSON object here would dominate the time needed to read a response
  */
 public record TrafficFigures(
         double requestsPerSecond,

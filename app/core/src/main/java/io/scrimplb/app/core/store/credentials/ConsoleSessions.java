@@ -104,7 +104,10 @@ public final class ConsoleSessions {
                                 .map(line -> new Issued(token, end))));
     }
 
-    /** Ends a session. Gives the load balancers that have stored that; empty if the credential is no session. */
+    /**
+     * Ends a session. The result says which load balancers have stored the change, and is empty if the credential is
+     * not a session.
+     */
     public CompletableFuture<Optional<Replication>> end(CredentialRef credential) {
         return store.update(() -> table.find(credential.id())
                 .filter(line -> line.kind() == Kind.SESSION)

@@ -69,7 +69,7 @@ public final class CredentialStore implements Feature {
     /** Ids of the load balancers that may know revocations which this one has missed. */
     private final Set<String> unanswered = ConcurrentHashMap.newKeySet();
 
-    /** Comparisons that are left until this load balancer stops waiting for the {@link #unanswered} ones. */
+    /** Number of further comparisons after which this load balancer stops waiting for the {@link #unanswered} peers. */
     private final AtomicLong attempts = new AtomicLong();
 
     // Used only by the worker.
@@ -122,7 +122,7 @@ public final class CredentialStore implements Feature {
         if (digest.isAnswer() || digest.value() != table.digest()) {
             sendAll(List.of(from.id()));
         }
-        // An answer is never answered. If its revocations differ from ours, the next comparison asks again.
+        // Do not reply to an answer. If the peer's revocations differ from ours, the next comparison asks again.
         if (!digest.isAnswer()) {
             digests.send(from.id(), new Digest(table.revocationsDigest(), true));
         }

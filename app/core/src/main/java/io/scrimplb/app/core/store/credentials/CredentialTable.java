@@ -141,7 +141,10 @@ final class CredentialTable {
         return sum + revocationsDigest();
     }
 
-    /** The same on load balancers that know the same revocations. Unlike {@link #digest}, it does not depend on their clocks. */
+    /**
+     * Returns a digest that is equal on all load balancers that know the same revocations. Unlike {@link #digest}, it
+     * does not depend on their clocks.
+     */
     long revocationsDigest() {
         long sum = 0;
         for (String id : revoked) {

@@ -9,9 +9,12 @@ import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** Follows the domains that the valid credentials of tenants name. Thread-safe. */
+/** Tracks the set of domains for which tenants have valid credentials. Thread-safe. */
 public final class TenantDomains {
-    /** The longest time between two readings. The clock may be set, and the secret may be rotated. */
+    /**
+     * Maximum interval between checks of the credentials. A change of the clock or a rotation of the secret can
+     * invalidate them without any change in the store.
+     */
     private static final Duration RECHECK = Duration.ofSeconds(30);
 
     private final CredentialStore store;
@@ -44,7 +47,10 @@ public final class TenantDomains {
         }
     }
 
-    /** Also plans the next reading, because the store does not change when a credential expires. */
+    /**
+     * Returns the current domains and schedules the next check, because the store does not report that a credential has
+     * expired.
+     */
     private Set<String> read() {
         List<IssuedCredential> valid = directory.ofTenants();
         recheck.cancel();

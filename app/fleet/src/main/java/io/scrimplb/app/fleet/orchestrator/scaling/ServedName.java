@@ -24,7 +24,7 @@ record ServedName(String host, int port) {
 
     private static final int MAX_HOST_LENGTH = 253;
 
-    /** Clients send no name for {@code *} and for addresses. */
+    /** Matches the hosts that a client can name in a TLS handshake, which excludes {@code *} and IP addresses. */
     private static final Pattern HOST = Pattern.compile("(?![0-9.]+$)(?:\\*\\.)?" + LABEL + "(?:\\." + LABEL + ")*");
 
     /** The first ones in the alphabet, at the ports that are open and speak https. */

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 final class RolloutCodec {
     private static final int FORMAT = 1;
 
-    /** The file has the names of the constants in upper case. */
+    /** Writes enum constants in upper case, because existing state files have them in that form. */
     private static final JsonBinding BINDING = JsonBinding.STANDARD
             .with(ApplicationVersion.class, String.class, ApplicationVersion::text, ApplicationVersion::of)
             .with(LatencyDistribution.class, Buckets.class, Buckets::of, Buckets::toDistribution)
@@ -90,7 +90,10 @@ final class RolloutCodec {
 
     private RolloutCodec() {}
 
-    /** Returns one line without its end, of some hundred characters. With all marks, it has about ten thousand. */
+    /**
+     * Encodes a message as one line without a line terminator. It usually has a few hundred characters, and about ten
+     * thousand with the maximum number of marks.
+     */
     static String write(RolloutMessage message) {
         RolloutState state = message.state();
         return BINDING.toText(new Line(

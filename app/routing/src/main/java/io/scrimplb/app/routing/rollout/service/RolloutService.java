@@ -94,7 +94,10 @@ public final class RolloutService implements Feature {
     /** Ids of the load balancers that were there first and have not told their roll-outs yet. */
     private final Set<String> unanswered = new HashSet<>();
 
-    /** By id of the load balancer: when it last told its roll-outs after a pause of this one, as {@link #millis}. */
+    /**
+     * For each peer ID, the time at which that peer last sent its roll-outs after this process had been paused, as
+     * {@link #millis}.
+     */
     private final Map<String, Long> answeredAt = new HashMap<>();
 
     private long ticks;
@@ -316,7 +319,7 @@ public final class RolloutService implements Feature {
             answered(List.of(from.id()));
             if (pauses.isStale()) {
                 answeredAt.put(from.id(), millis());
-                // The first one to answer may have missed a decision too.
+                // Wait for all peers, because the first one to answer may have missed a decision too.
                 long heardAt = peers.otherIds().stream()
                         .mapToLong(id -> answeredAt.getOrDefault(id, Long.MIN_VALUE))
                         .reduce(millis(), Math::min);
