@@ -394,7 +394,8 @@ public final class JsonBinding {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    private static String kebabCase(String camelCase) {
+    /** Converts a Java name such as {@code coolDown} or {@code CoolDown} to {@code cool-down}. */
+    public static String kebabCase(String camelCase) {
         StringBuilder name = new StringBuilder();
         for (char letter : camelCase.toCharArray()) {
             if (Character.isUpperCase(letter) && !name.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.model.schema;
 
+import io.scrimplb.seed.io.JsonBinding;
 import java.lang.reflect.RecordComponent;
 import java.util.Locale;
 
@@ -14,13 +15,6 @@ public final class ConfigNames {
 
     /** For example, {@code cool-down} for {@code coolDown}. */
     public static String of(RecordComponent component) {
-        StringBuilder name = new StringBuilder();
-        for (char letter : component.getName().toCharArray()) {
-            if (Character.isUpperCase(letter)) {
-                name.append('-');
-            }
-            name.append(Character.toLowerCase(letter));
-        }
-        return name.toString();
+        return JsonBinding.kebabCase(component.getName());
     }
 }
