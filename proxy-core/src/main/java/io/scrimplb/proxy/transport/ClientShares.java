@@ -95,8 +95,10 @@ public final class ClientShares {
             remaining.put(client, sum(claims));
         });
         published = remaining;
-        pacers.values().forEach(pacer -> pacer.sweep(nowNanos));
-        pacers.values().removeIf(RequestPacer::isIdle);
+        if (!pacers.isEmpty()) {
+            pacers.values().forEach(pacer -> pacer.sweep(nowNanos));
+            pacers.values().removeIf(RequestPacer::isIdle);
+        }
     }
 
     private Map<Long, List<Claim>> measure(long nowNanos) {
