@@ -59,13 +59,35 @@ public record ApplicationOptions(
      * What load balancers have to know about a directory, a Unix socket or the program behind a child in order to protect it.
      *
      * @param id equal for applications that serve the same directory, socket or program; does not reveal its path
-     * @param substitutes the names of the index files, and the path of the fallback, or the rewrites of a child; at most {@link #MAX_SUBSTITUTES}
+     * @param substitutes the names of the index files, and the path of the fallback; at most {@link #MAX_SUBSTITUTES}
+     * @param rewrites null unless the member is a child at which, or below which, some requests end up at another path
      */
-    public record Content(String id, List<String> substitutes) {
+    public record Content(
+            String id, List<String> substitutes, @Nullable Rewrites rewrites) {
         public static final int MAX_SUBSTITUTES = 32;
 
         public Content {
             substitutes = List.copyOf(substitutes);
+        }
+    }
+
+    /**
+     * The path prefixes that a child and the levels below it replace.
+     *
+     * @param replacements at most {@link Content#MAX_SUBSTITUTES}
+     * @param complete false if there are further replacements that are not listed
+     */
+    public record Rewrites(List<Replacement> replacements, boolean complete) {
+        public Rewrites {
+            replacements = List.copyOf(replacements);
+        }
+    }
+
+    /** @param ofAllPaths whether it moves the whole application, and not only the paths that a condition selects */
+    public record Replacement(String from, String to, boolean ofAllPaths) {
+        /** The number of characters in both paths. */
+        public int chars() {
+            return from.length() + to.length();
         }
     }
 

@@ -215,11 +215,7 @@ record CompiledUpstream(
                     .filter(endpoint -> endpoint.child().isPresent())
                     .toList();
             return FilterChain.compile(
-                    wanted.name(),
-                    wanted.filters(),
-                    substitutes(children),
-                    before == null ? null : before.filters,
-                    rates);
+                    wanted.name(), wanted.filters(), children, before == null ? null : before.filters, rates);
         } catch (IllegalArgumentException e) {
             problems.add(new SpecProblem(
                     SpecProblem.Kind.UPSTREAM,

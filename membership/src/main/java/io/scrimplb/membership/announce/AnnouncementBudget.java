@@ -115,6 +115,12 @@ final class AnnouncementBudget {
                 bytes += content.substitutes().stream()
                         .mapToLong(AnnouncementBudget::weight)
                         .sum();
+                if (content.rewrites() != null) {
+                    for (ApplicationOptions.Replacement each :
+                            content.rewrites().replacements()) {
+                        bytes += STRING_BYTES + weight(each.from()) + weight(each.to());
+                    }
+                }
             }
         }
         return bytes;

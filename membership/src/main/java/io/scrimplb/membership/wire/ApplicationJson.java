@@ -12,6 +12,7 @@ import io.scrimplb.membership.ApplicationOptions.BackendTls;
 import io.scrimplb.membership.ApplicationOptions.Content;
 import io.scrimplb.membership.ApplicationOptions.Hsts;
 import io.scrimplb.membership.ApplicationOptions.ProxyProtocol;
+import io.scrimplb.membership.ApplicationOptions.Rewrites;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.seed.io.JsonBinding;
@@ -141,7 +142,8 @@ final class ApplicationJson {
             @Nullable List<String> settings,
             @JsonInclude(NON_DEFAULT) List<String> compatibleWith,
             @Nullable String content,
-            @JsonInclude(NON_DEFAULT) List<String> substitutes) {
+            @JsonInclude(NON_DEFAULT) List<String> substitutes,
+            @Nullable Rewrites rewrites) {
 
         static Options of(ApplicationOptions options) {
             BackendTls tls = options.backendTls();
@@ -155,7 +157,8 @@ final class ApplicationJson {
                     split(options.settings()),
                     options.compatibleWith(),
                     content == null ? null : content.id(),
-                    content == null ? List.of() : content.substitutes());
+                    content == null ? List.of() : content.substitutes(),
+                    content == null ? null : content.rewrites());
         }
 
         ApplicationOptions toOptions() {
@@ -165,7 +168,7 @@ final class ApplicationJson {
                     hsts,
                     join("settings", settings, WireLimits.SETTINGS_PIECES),
                     compatibleWith,
-                    content == null ? null : new Content(content, substitutes));
+                    content == null ? null : new Content(content, substitutes, rewrites));
         }
     }
 

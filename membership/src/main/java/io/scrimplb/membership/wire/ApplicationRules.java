@@ -142,6 +142,13 @@ public final class ApplicationRules {
             return Optional.of("index and fallback are not up to " + ApplicationOptions.Content.MAX_SUBSTITUTES
                     + " names of at most " + WireLimits.PATH_CHARS + " characters");
         }
+        ApplicationOptions.Rewrites rewrites = content == null ? null : content.rewrites();
+        if (rewrites != null
+                && (rewrites.replacements().size() > ApplicationOptions.Content.MAX_SUBSTITUTES
+                        || rewrites.replacements().stream().anyMatch(each -> each.chars() > WireLimits.PATH_CHARS))) {
+            return Optional.of("its rewrites are not up to " + ApplicationOptions.Content.MAX_SUBSTITUTES
+                    + " pairs of paths with at most " + WireLimits.PATH_CHARS + " characters");
+        }
         return Optional.empty();
     }
 

@@ -14,7 +14,7 @@ public final class WireLimits {
      * kept for reassembly.
      */
     public static final int TOKEN_MESSAGE_BYTES = 60_000;
-    /** Nesting depth of objects and lists. Our messages have five levels. */
+    /** Nesting depth of objects and lists. Our messages have six levels. */
     public static final int DEPTH = 8;
     /** Content of a note, characters. Enough for a private key and ten certificates of 4 kB, in base64 twice. */
     public static final int MESSAGE_CHARS = 64 * 1024;

@@ -255,7 +255,9 @@ class WireCodecTest {
                  "application-port":80,"protocol":"h2c","version":"1","weight":7,
                  "backend-tls":{"ca":["x"],"server-name":"b.test","insecure":false},"proxy-protocol":"v2",
                  "hsts":{"max-age":5,"include-subdomains":true},"settings":["{}"],"compatible-with":["1.x"],
-                 "content":"c","substitutes":["index.html"],"endpoint":{"name":"web","host":"172.17.0.2","network":"172.17.0.0/16"},
+                 "content":"c","substitutes":["index.html"],
+                 "rewrites":{"replacements":[{"from":"/a","to":"/b","of-all-paths":true}],"complete":true},
+                 "endpoint":{"name":"web","host":"172.17.0.2","network":"172.17.0.0/16"},
                  "branch":{"path":["lb-a"],"endpoints":2,"weight":9,"state":"fit","tenant":{"domains":["a.test"],"ports":[]}}}],
                  "claims":{"domains":["*"],"ports":["1-2"],"addresses":["10.0.0.0/24"]},"address":"10.0.0.7"}
                 """.formatted(ID);

@@ -71,9 +71,13 @@ public final class Endpoint {
         return content;
     }
 
-    /** Whether it understands {@link LocalContent#QUESTION}. Any other endpoint would execute such a request. */
-    public boolean hasSubstitutes() {
-        return content.isPresent() && !content.get().substitutes().isEmpty();
+    /**
+     * Whether the endpoint may answer a request from another path, as a file server with a fallback or a child with a rewrite does. Only
+     * such an endpoint may be sent a {@link LocalContent#QUESTION} about where a request would end up. An ordinary application does not
+     * know that header, and would carry out the request before its protection has been checked.
+     */
+    public boolean mayChangePath() {
+        return content.isPresent() && content.get().mayChangePath();
     }
 
     /** Whether both are on the same host, and have the same port, directory or Unix socket there. */

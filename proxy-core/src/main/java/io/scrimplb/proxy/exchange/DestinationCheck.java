@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * a sibling: the application that has the route for the destination, if it leads to the same program. As with a condition, a sibling's
  * protection also covers its paths in another case, and their {@linkplain RequestPath#aliases aliases}.
  *
- * <p>The rewrites of a child in a tree count as substitutes of that endpoint, like its index files.
+ * <p>A child in a tree is asked for the results of its rewrites, just as a file server is asked for its index files.
  *
  * <p>One for each such request; used on its event loop.
  */
@@ -284,7 +284,7 @@ final class DestinationCheck {
             Upstream upstream = route.upstream();
             // A child does not let a request without a body wait, but gives it back to its parent.
             boolean waits = upstream.endpoints().isEmpty() && (!request.fromParent() || head.hasBody());
-            if (request.hasResponder() || (upstream.substitutes().isEmpty() && !waits)) {
+            if (request.hasResponder() || (!upstream.mayChangePath() && !waits)) {
                 request.editRequest(NO_SUBSTITUTE);
                 return null;
             }

@@ -275,7 +275,7 @@ public final class EndpointSearch {
     }
 
     private void use(Endpoint endpoint) {
-        if (exchange.facts().isQuestion && !endpoint.hasSubstitutes()) {
+        if (exchange.facts().isQuestion && !endpoint.mayChangePath()) {
             attempt.end(Outcome.ABANDONED);
             exchange.reply(LocalReply.of(DestinationCheck.ANSWER_STATUS));
             return;

@@ -227,9 +227,7 @@ final class FilterRunner extends ParsedRequest {
             editResponse(HeaderEdit.add(LocalContent.FILE_HEADER, path));
         }
         Upstream upstream = found.upstream();
-        if (reply == null
-                && !upstream.endpoints().isEmpty()
-                && upstream.substitutes().isEmpty()) {
+        if (reply == null && !upstream.endpoints().isEmpty() && !upstream.mayChangePath()) {
             // No endpoint has anything to add, so the question must not wait for one that is busy, or wake one that
             // sleeps.
             reply = LocalReply.of(DestinationCheck.ANSWER_STATUS);

@@ -5,91 +5,73 @@ import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.LocalContent;
+import io.scrimplb.proxy.spec.LocalContent.Replacement;
+import io.scrimplb.proxy.spec.LocalContent.Rewrites;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The {@linkplain LocalContent#substitutes substitutes} of a child in a tree of load balancers. {@link LocalContent#QUESTION} says that
- * some requests end up at another path, so that a parent has to ask. Each further entry describes the replacement of one prefix, in the form
- * {@code all?/old?/new} or {@code some?/old?/new}. The conditions of a parent follow these as they follow its own rewrites. The entry
- * {@code incomplete} says that some replacements did not fit into the announcement.
+ * Tells a parent in a tree of load balancers which path prefixes are rewritten below it.
+ *
+ * <p>Suppose that a parent protects {@code /shop/admin}, and its child rewrites {@code /shop} to {@code /}. The protected page is then
+ * {@code /admin} of the application, and the parent has to protect every other way to that page too. So each child announces the
+ * replacements of its own level and of the levels below it, and the parent treats them like its own rewrites.
  */
 public final class ChildRewrites {
     /** Number of replaced prefixes that a parent follows for one application. With more, it cannot protect single paths. */
     public static final int MAX_PREFIXES = 30;
 
-    private static final String OF_ALL_PATHS = "all";
-    private static final String OF_SOME_PATHS = "some";
-    private static final String INCOMPLETE = "incomplete";
-
-    /** No configured path contains it. */
-    private static final String SEPARATOR = "?";
-
     private ChildRewrites() {}
 
-    /** The replacement of one prefix. Both paths are written as in the configuration. */
-    private record Replacement(boolean ofAllPaths, String from, String to) {
-        String entry() {
-            return String.join(SEPARATOR, ofAllPaths ? OF_ALL_PATHS : OF_SOME_PATHS, from, to);
+    /**
+     * Returns what a child announces to its parents about an application.
+     *
+     * @param maxChars the most characters that the two paths of a replacement may have together
+     * @return at most {@link #MAX_PREFIXES} replacements; empty if no request can end up at another path
+     */
+    public static Optional<Rewrites> describe(UpstreamSpec application, int maxChars) {
+        boolean rewritesPaths = application.filters().stream()
+                .anyMatch(spec -> spec.unconditional() instanceof RewriteSpec rewrite
+                        && !rewrite.path().isEmpty());
+        boolean changesBelow = application.endpoints().stream()
+                .flatMap(endpoint -> endpoint.content().stream())
+                .anyMatch(LocalContent::mayChangePath);
+        // Without an endpoint, the child answers all requests itself.
+        if (!(rewritesPaths || changesBelow) || application.endpoints().isEmpty()) {
+            return Optional.empty();
         }
-
-        /** The effect of this replacement followed by one at a lower level; empty if no path passes through both. */
-        Stream<Replacement> followedBy(Replacement next) {
-            String produced = RequestPath.bare(to);
-            String expected = RequestPath.bare(next.from);
-            if (RequestPath.isWithin(expected, produced, false)) {
-                String rest = expected.substring(produced.length());
-                return Stream.of(new Replacement(false, append(from, rest), next.to));
-            }
-            return RequestPath.isWithin(produced, expected, false)
-                    ? Stream.of(new Replacement(false, from, append(next.to, produced.substring(expected.length()))))
-                    : Stream.empty();
-        }
-
-        private static String append(String prefix, String rest) {
-            return rest.isEmpty() ? prefix : RequestPath.bare(prefix) + rest;
-        }
+        Rewrites below = below(application.filters(), application.endpoints());
+        return Optional.of(limited(
+                Stream.concat(replacements(application.filters()), below.replacements().stream()),
+                below.complete(),
+                maxChars));
     }
 
     /**
-     * What a child announces for an application, including the levels below it.
-     *
-     * @param maxChars length of the longest entry that can be announced
-     * @return at most {@link #MAX_PREFIXES} + 2 entries; empty if no request can end up at another path
+     * Returns the replacements that the children among the endpoints have announced, and the result of applying each of them after a
+     * rewrite of this level.
      */
-    public static List<String> describe(UpstreamSpec application, int maxChars) {
-        boolean needsQuestion = application.filters().stream()
-                .anyMatch(spec -> spec.unconditional() instanceof RewriteSpec rewrite
-                        && !rewrite.path().isEmpty());
-        List<String> ofChildren = new ArrayList<>();
-        for (EndpointSpec endpoint : application.endpoints()) {
-            List<String> below =
-                    endpoint.content().map(LocalContent::substitutes).orElse(List.of());
-            needsQuestion |= !below.isEmpty();
-            ofChildren.addAll(endpoint.child().isPresent() ? below : List.of());
+    static Rewrites below(List<FilterSpec> filters, List<EndpointSpec> endpoints) {
+        List<Replacement> all = new ArrayList<>();
+        boolean complete = true;
+        for (EndpointSpec endpoint : endpoints) {
+            LocalContent content = endpoint.content().orElse(null);
+            if (content != null && endpoint.child().isPresent() && content.mayChangePath()) {
+                content.rewrites().ifPresent(rewrites -> all.addAll(rewrites.replacements()));
+                complete &= content.rewrites().filter(Rewrites::complete).isPresent();
+            }
         }
-        // Without an endpoint, the child answers all requests itself.
-        if (!needsQuestion || application.endpoints().isEmpty()) {
-            return List.of();
-        }
-        List<Replacement> own = upToLimit(replacements(application.filters()));
-        List<Replacement> all = upToLimit(Stream.concat(own.stream(), replacementsBelow(own, ofChildren).stream()));
-        List<String> fitting = all.stream()
-                .map(Replacement::entry)
-                .filter(entry -> entry.length() <= maxChars)
-                .limit(MAX_PREFIXES)
-                .toList();
-        List<String> entries = new ArrayList<>(List.of(LocalContent.QUESTION));
-        entries.addAll(fitting);
-        if (fitting.size() < all.size() || ofChildren.contains(INCOMPLETE)) {
-            entries.add(INCOMPLETE);
-        }
-        return entries;
+        Rewrites announced = limited(all.stream(), complete, Integer.MAX_VALUE);
+        Stream<Replacement> combined = replacements(filters)
+                .flatMap(first -> announced.replacements().stream().flatMap(next -> combine(first, next)));
+        return limited(
+                Stream.concat(announced.replacements().stream(), combined), announced.complete(), Integer.MAX_VALUE);
     }
 
     private static Stream<Replacement> replacements(List<FilterSpec> filters) {
@@ -99,51 +81,55 @@ public final class ChildRewrites {
             return spec.unconditional() instanceof RewriteSpec rewrite
                             && !rewrite.whole()
                             && !rewrite.path().isEmpty()
-                    ? rewrite.prefixes().stream().map(prefix -> new Replacement(!ofSomePaths, prefix, rewrite.path()))
+                    ? rewrite.prefixes().stream().map(prefix -> new Replacement(prefix, rewrite.path(), !ofSomePaths))
                     : Stream.empty();
         });
     }
 
-    /** The replacements that children have announced, and their combinations with those of this level. */
-    private static List<Replacement> replacementsBelow(List<Replacement> own, List<String> ofChildren) {
-        List<Replacement> announced = upToLimit(ofChildren.stream()
-                .map(entry -> entry.split("[" + SEPARATOR + "]"))
-                .filter(parts -> parts.length == 3)
-                .map(parts -> new Replacement(parts[0].equals(OF_ALL_PATHS), parts[1], parts[2])));
-        Stream<Replacement> combined =
-                own.stream().flatMap(first -> announced.stream().flatMap(first::followedBy));
-        return upToLimit(Stream.concat(announced.stream(), combined));
+    /** The effect of one replacement followed by another at a lower level; empty if no path passes through both. */
+    private static Stream<Replacement> combine(Replacement first, Replacement next) {
+        String produced = RequestPath.bare(first.to());
+        String expected = RequestPath.bare(next.from());
+        if (RequestPath.isWithin(expected, produced, false)) {
+            String rest = expected.substring(produced.length());
+            return Stream.of(new Replacement(append(first.from(), rest), next.to(), false));
+        }
+        if (RequestPath.isWithin(produced, expected, false)) {
+            String rest = produced.substring(expected.length());
+            return Stream.of(new Replacement(first.from(), append(next.to(), rest), false));
+        }
+        return Stream.empty();
     }
 
-    /** Keeps one more than the limit, so that the caller notices a surplus. */
-    private static List<Replacement> upToLimit(Stream<Replacement> replacements) {
-        return replacements.distinct().limit(MAX_PREFIXES + 1).toList();
+    private static String append(String prefix, String rest) {
+        return rest.isEmpty() ? prefix : RequestPath.bare(prefix) + rest;
+    }
+
+    /** Keeps the replacements that are within the limits. The result is incomplete if any is dropped. */
+    private static Rewrites limited(Stream<Replacement> replacements, boolean complete, int maxChars) {
+        List<Replacement> all = replacements.distinct().limit(MAX_PREFIXES + 1).toList();
+        List<Replacement> kept = all.stream()
+                .filter(each -> each.from().length() + each.to().length() <= maxChars)
+                .limit(MAX_PREFIXES)
+                .toList();
+        return new Rewrites(kept, complete && kept.size() == all.size());
     }
 
     /**
-     * Reads the substitutes of children.
+     * Converts replacements to the form in which conditions follow them.
      *
-     * @param filters those of the parent, whose rewrites come before the rewrites of the children
-     * @param mustBeComplete whether a filter protects single paths, and so has to follow every rewrite
-     * @throws IllegalArgumentException if a path is not valid, or if the result must be complete and is not
+     * @throws IllegalArgumentException if a path is not valid
      */
-    static List<ConditionalFilter.PrefixRewrite> read(
-            List<FilterSpec> filters, List<String> substitutes, boolean mustBeComplete) {
-        List<Replacement> below = replacementsBelow(replacements(filters).toList(), substitutes);
-        if (mustBeComplete && (below.size() > MAX_PREFIXES || substitutes.contains(INCOMPLETE))) {
-            throw new IllegalArgumentException(
-                    "the load balancers below this one rewrite more than " + MAX_PREFIXES
-                            + " prefixes, or very long ones; protect the paths next to the application, or split the application");
-        }
+    static List<ConditionalFilter.PrefixRewrite> compile(Rewrites below) {
         List<ConditionalFilter.PrefixRewrite> rewrites = new ArrayList<>();
         Map<String, List<String>> prefixesByTarget = new LinkedHashMap<>();
-        for (Replacement each : below) {
-            if (each.ofAllPaths) {
+        for (Replacement each : below.replacements()) {
+            if (each.ofAllPaths()) {
                 prefixesByTarget
-                        .computeIfAbsent(each.to, target -> new ArrayList<>())
-                        .add(each.from);
+                        .computeIfAbsent(each.to(), target -> new ArrayList<>())
+                        .add(each.from());
             } else {
-                rewrites.add(rewrite(List.of(each.from), each.to, false));
+                rewrites.add(rewrite(List.of(each.from()), each.to(), false));
             }
         }
         prefixesByTarget.forEach((target, prefixes) -> rewrites.add(rewrite(prefixes, target, true)));

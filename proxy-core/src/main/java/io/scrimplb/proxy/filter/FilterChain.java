@@ -10,9 +10,11 @@ import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.spec.Condition;
 import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.DenySpec;
+import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.HstsSpec;
+import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.proxy.spec.RespondSpec;
@@ -50,11 +52,14 @@ public final class FilterChain {
     /** Limit for the number of protected paths times the number of rewrites, because each path is followed through each rewrite. */
     static final int MAX_REWRITTEN_PATHS = 4096;
 
+    /** The length in bytes that is assumed for the prefixes of unknown rewrites: that of the longest path of a route. */
+    private static final int UNKNOWN_REWRITE_REACH = 1024;
+
     /**
      * The remaining filters of a request that has passed all filters of its route. A route without filters has a null
      * chain, not this one.
      */
-    public static final FilterChain EMPTY = new FilterChain(List.of(), List.of(), List.of());
+    public static final FilterChain EMPTY = new FilterChain(List.of(), List.of(), List.of(), true);
 
     /**
      * Represents every {@code respond} filter that blocks a path when chains are compared, because its status and text
@@ -80,12 +85,19 @@ public final class FilterChain {
     private final List<RequestFilter> accessProtection = new ArrayList<>(0);
 
     private final List<ConditionalFilter.PrefixRewrite> rewrites;
+
+    /** Whether {@link #rewrites} is complete. If it is not, any prefix may be rewritten to any other. */
+    private final boolean knowsAllRewrites;
+
     private final boolean readsPath;
     private final boolean rewritesPaths;
 
     /** @param specs one for each filter, or none at all */
     private FilterChain(
-            List<RequestFilter> filters, List<FilterSpec> specs, List<ConditionalFilter.PrefixRewrite> rewrites) {
+            List<RequestFilter> filters,
+            List<FilterSpec> specs,
+            List<ConditionalFilter.PrefixRewrite> rewrites,
+            boolean knowsAllRewrites) {
         for (int i = 0; i < specs.size(); i++) {
             FilterSpec spec = specs.get(i);
             RequestFilter filter = filters.get(i);
@@ -103,6 +115,7 @@ public final class FilterChain {
         }
         this.filters = filters.toArray(RequestFilter[]::new);
         this.rewrites = List.copyOf(rewrites);
+        this.knowsAllRewrites = knowsAllRewrites;
         this.readsPath = filters.stream().anyMatch(RequestFilter::readsPath);
         this.rewritesPaths = specs.stream()
                 .anyMatch(spec -> spec.unconditional() instanceof RewriteSpec rewrite
@@ -111,7 +124,7 @@ public final class FilterChain {
 
     /** Returns null if there are no filters. */
     public static @Nullable FilterChain of(List<RequestFilter> filters) {
-        return filters.isEmpty() ? null : new FilterChain(filters, List.of(), List.of());
+        return filters.isEmpty() ? null : new FilterChain(filters, List.of(), List.of(), true);
     }
 
     /** The same for an application without a name. */
@@ -124,7 +137,7 @@ public final class FilterChain {
      * Creates the filters of a route, one for each spec. Equal specs share no state.
      *
      * @param application its name, by which load balancers recognise each other's rate limits
-     * @param ofChildren the substitutes of its endpoints that are children in a tree; see {@link ChildRewrites}
+     * @param children those of its endpoints that are children in a tree; see {@link ChildRewrites}
      * @param before the previous filters of the same application
      * @param rates for rate limits
      * @return null if there are none
@@ -133,16 +146,23 @@ public final class FilterChain {
     public static @Nullable FilterChain compile(
             String application,
             List<FilterSpec> specs,
-            List<String> ofChildren,
+            List<EndpointSpec> children,
             @Nullable FilterChain before,
             ClientRates rates) {
         List<FilterSpec> ordered = specs.stream()
                 .sorted(Comparator.comparingInt(FilterChain::phase))
                 .toList();
         List<ConditionalFilter.PrefixRewrite> rewrites = prefixRewrites(ordered);
-        if (!ofChildren.isEmpty()) {
-            rewrites.addAll(
-                    ChildRewrites.read(ordered, ofChildren, ordered.stream().anyMatch(FilterChain::protectsPaths)));
+        boolean knowsAllRewrites = true;
+        if (!children.isEmpty()) {
+            LocalContent.Rewrites below = ChildRewrites.below(ordered, children);
+            rewrites.addAll(ChildRewrites.compile(below));
+            knowsAllRewrites = below.complete();
+        }
+        if (!knowsAllRewrites && ordered.stream().anyMatch(FilterChain::protectsPaths)) {
+            throw new IllegalArgumentException(
+                    "the load balancers below this one rewrite more than " + ChildRewrites.MAX_PREFIXES
+                            + " prefixes, or very long ones; protect the paths next to the application, or split the application");
         }
         checkSize(ordered, rewrites.size());
         List<RequestFilter> filters = new ArrayList<>(specs.size());
@@ -158,7 +178,7 @@ public final class FilterChain {
                             ? new ConditionalFilter(conditional, filter, rewrites)
                             : filter);
         }
-        return filters.isEmpty() ? null : new FilterChain(filters, ordered, rewrites);
+        return filters.isEmpty() ? null : new FilterChain(filters, ordered, rewrites, knowsAllRewrites);
     }
 
     /**
@@ -316,7 +336,7 @@ public final class FilterChain {
 
     /** Refuses all requests, because a filter is not valid and may have protected the application. */
     public static FilterChain refusing() {
-        FilterChain chain = new FilterChain(List.of(request -> LocalReply.BAD_FILTER), List.of(), List.of());
+        FilterChain chain = new FilterChain(List.of(request -> LocalReply.BAD_FILTER), List.of(), List.of(), false);
         chain.protection.add(LocalReply.BAD_FILTER);
         chain.accessProtection.add(chain.get(0));
         return chain;
@@ -356,12 +376,13 @@ public final class FilterChain {
      * ignored.
      */
     public boolean mayRewrite(String from, String to) {
-        return rewrites.stream().anyMatch(rewrite -> rewrite.filter().mayRewrite(from, to));
+        return !knowsAllRewrites
+                || rewrites.stream().anyMatch(rewrite -> rewrite.filter().mayRewrite(from, to));
     }
 
     /** The length in bytes of the longest prefix that a rewrite removes from a path or puts in front of it. */
     public int rewriteReach() {
-        int reach = 0;
+        int reach = knowsAllRewrites ? 0 : UNKNOWN_REWRITE_REACH;
         for (int i = 0; i < rewrites.size(); i++) {
             reach = Math.max(reach, rewrites.get(i).filter().reach());
         }

@@ -107,7 +107,8 @@ public record Upstream(
     public boolean takesOverFrom(Upstream earlier) {
         return connection.equals(earlier.connection)
                 && (filters == null || !filters.protectsMoreThan(earlier.filters))
-                && (earlier.hasUnknownSubstitutes() || earlier.substitutes.containsAll(substitutes));
+                && (earlier.hasUnknownSubstitutes()
+                        || (earlier.substitutes.containsAll(substitutes) && !(levelsBelow > 0 && mayChangePath())));
     }
 
     /**
@@ -116,6 +117,11 @@ public record Upstream(
      */
     public boolean hasUnknownSubstitutes() {
         return levelsBelow > 0 || endpoints.isEmpty();
+    }
+
+    /** Whether any endpoint {@linkplain Endpoint#mayChangePath may answer from another path}. */
+    public boolean mayChangePath() {
+        return endpoints.stream().anyMatch(Endpoint::mayChangePath);
     }
 
     /** Whether an endpoint of this application and one of another lead to the same program. */

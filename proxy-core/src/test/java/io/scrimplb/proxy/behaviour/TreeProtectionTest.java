@@ -20,6 +20,8 @@ import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.LocalContent;
+import io.scrimplb.proxy.spec.LocalContent.Replacement;
+import io.scrimplb.proxy.spec.LocalContent.Rewrites;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
@@ -46,7 +48,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A parent's protection covers the rewrites of its children, whatever they have announced. */
 class TreeProtectionTest {
     private static final FilterSpec CLOSED_ADMIN = closed("/admin");
-    private static final List<String> ASK = List.of(LocalContent.QUESTION);
+    private static final Optional<Rewrites> ASK = Optional.of(new Rewrites(List.of(), true));
     private static final QueueSpec PATIENT = new QueueSpec(Integer.MAX_VALUE, 10, PATIENCE);
 
     @RegisterExtension
@@ -66,7 +68,7 @@ class TreeProtectionTest {
 
     @Test
     void aChildRefusesARewriteThatItHasNotAnnouncedYet() throws IOException {
-        start(List.of(CLOSED_ADMIN), child("a", List.of(), rewrite("/x", "/admin")));
+        start(List.of(CLOSED_ADMIN), child("a", Optional.empty(), rewrite("/x", "/admin")));
 
         assertThat(status("/x")).isEqualTo(503);
         assertThat(status("/y")).isEqualTo(200);
@@ -93,14 +95,39 @@ class TreeProtectionTest {
     @ParameterizedTest
     @CsvSource({"0, 200", "1, 503"})
     void aParentFollowsALimitedNumberOfRewrites(int surplus, int status) throws IOException {
-        List<String> announced = IntStream.range(0, ChildRewrites.MAX_PREFIXES + surplus)
-                .mapToObj(i -> "some?/old" + i + "?/new")
-                .toList();
-        start(List.of(CLOSED_ADMIN), child("a", List.of()));
+        Optional<Rewrites> announced =
+                Optional.of(new Rewrites(replacements(ChildRewrites.MAX_PREFIXES + surplus), true));
+        start(List.of(CLOSED_ADMIN), child("a", Optional.empty()));
 
         parent.server().apply(spec(List.of(CLOSED_ADMIN), child("b", announced)).build());
 
         assertThat(status("/")).isEqualTo(status);
+    }
+
+    /** The site is served under /shop, and its administration is a second application of the same program. */
+    @ParameterizedTest
+    @CsvSource({"0, /, 403", "1, /, 403", "1, /shop/admin, 503"})
+    void aSiblingProtectsItsPathsHoweverManyRewritesItsChildHas(int surplus, String protectedPath, int status)
+            throws IOException {
+        List<Replacement> all = new ArrayList<>(replacements(ChildRewrites.MAX_PREFIXES - 1 + surplus));
+        all.add(new Replacement("/shop", "/", true));
+        EndpointSpec site = child("a", ASK, rewrite("/shop/x", "/admin"), rewrite("/shop/y", "/page"));
+        EndpointSpec admin = endpointAsChild(site.address(), Optional.of(new Rewrites(all, true)));
+        FilterSpec protection =
+                protectedPath.equals("/") ? new AllowSpec(List.of("192.0.2.0/24")) : closed(protectedPath);
+        start(List.of(), site);
+
+        parent.server()
+                .apply(SpecBuilder.web()
+                        .upstream(new UpstreamSpec("site", BalancePolicy.ROUND_ROBIN, List.of(site)))
+                        .upstream(new UpstreamSpec("admin", BalancePolicy.ROUND_ROBIN, List.of(admin)).with(protection))
+                        .route("*", "/shop", "site")
+                        .route("*", "/shop/admin", "admin")
+                        .build());
+
+        assertThat(status("/shop/x")).isEqualTo(status);
+        assertThat(status("/shop/y")).isEqualTo(200);
+        assertThat(received).containsExactly("a /page");
     }
 
     @Test
@@ -110,7 +137,7 @@ class TreeProtectionTest {
                 .reduce("", String::concat);
         HttpEndpoint child = parent.with(HttpEndpoint.start(exchange -> {
             List<String> named = exchange.head().all(LocalContent.FILE_HEADER);
-            if (named.equals(ASK)) {
+            if (named.equals(List.of(LocalContent.QUESTION))) {
                 exchange.raw("HTTP/1.1 204 No Content\r\n" + lines + "\r\n");
             } else {
                 exchange.send(200, String.join(" ", named));
@@ -125,7 +152,10 @@ class TreeProtectionTest {
     void aConditionFollowsARewriteOfTheParentAndThenOneOfTheChild() throws IOException {
         start(
                 List.of(closed("/a/secret"), rewrite("/a", "/b")),
-                child("a", List.of(LocalContent.QUESTION, "some?/b?/c"), rewrite("/b", "/c")));
+                child(
+                        "a",
+                        Optional.of(new Rewrites(List.of(new Replacement("/b", "/c", false)), true)),
+                        rewrite("/b", "/c")));
 
         assertThat(status("/c/secret")).isEqualTo(403);
         assertThat(status("/a/page")).isEqualTo(200);
@@ -148,7 +178,7 @@ class TreeProtectionTest {
     void aChildCannotAnswerAQuestionByAnUpgrade() throws IOException {
         HttpEndpoint child = parent.with(HttpEndpoint.start(exchange -> {
             List<String> named = exchange.head().all(LocalContent.FILE_HEADER);
-            if (named.equals(ASK)) {
+            if (named.equals(List.of(LocalContent.QUESTION))) {
                 exchange.raw("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n");
             } else {
                 exchange.send(200, String.join(" ", named));
@@ -185,6 +215,12 @@ class TreeProtectionTest {
         assertThat(received).containsExactly("a /y");
     }
 
+    private static List<Replacement> replacements(int count) {
+        return IntStream.range(0, count)
+                .mapToObj(i -> new Replacement("/old" + i, "/new", false))
+                .toList();
+    }
+
     private static FilterSpec closed(String path) {
         return when("paths=" + path, new AllowSpec(List.of("192.0.2.0/24")));
     }
@@ -219,7 +255,7 @@ class TreeProtectionTest {
     }
 
     /** Starts a child with one application behind it. */
-    private EndpointSpec child(String name, List<String> announced, FilterSpec... filters) {
+    private EndpointSpec child(String name, Optional<Rewrites> announced, FilterSpec... filters) {
         ProxyEngine child = parent.with(ProxyEngine.create(ProxyOptions.defaults()));
         children.add(child);
         child.admitParents(TrustedNetworks.parse(List.of("127.0.0.1")));
@@ -242,7 +278,7 @@ class TreeProtectionTest {
         return endpointAsChild(child.boundListeners().get("parents"), announced);
     }
 
-    private static EndpointSpec endpointAsChild(InetSocketAddress address, List<String> announced) {
+    private static EndpointSpec endpointAsChild(InetSocketAddress address, Optional<Rewrites> announced) {
         return new EndpointSpec(
                 "child",
                 address,
@@ -254,6 +290,6 @@ class TreeProtectionTest {
                 Optional.of(new ChildSpec(1, 1, true)),
                 Optional.empty(),
                 "",
-                Optional.of(new LocalContent("app", announced)));
+                Optional.of(new LocalContent("app", List.of(), announced)));
     }
 }

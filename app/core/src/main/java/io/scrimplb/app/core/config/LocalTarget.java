@@ -55,7 +55,7 @@ public sealed interface LocalTarget {
         @Override
         public ApplicationOptions.Content content() {
             return new ApplicationOptions.Content(
-                    idOf(dir), Stream.concat(index.stream(), fallback.stream()).toList());
+                    idOf(dir), Stream.concat(index.stream(), fallback.stream()).toList(), null);
         }
     }
 
@@ -68,7 +68,7 @@ public sealed interface LocalTarget {
 
         @Override
         public ApplicationOptions.Content content() {
-            return new ApplicationOptions.Content(idOf(path), List.of());
+            return new ApplicationOptions.Content(idOf(path), List.of(), null);
         }
     }
 }

@@ -197,12 +197,22 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
      * @param group see {@link #sharedPrograms}; null if the application has its program for itself
      */
     private static ApplicationOptions.@Nullable Content content(ExportedUpstream application, @Nullable String group) {
-        List<String> substitutes = ChildRewrites.describe(application.upstream(), WireLimits.PATH_CHARS);
-        if (group == null && substitutes.isEmpty()) {
+        ApplicationOptions.Rewrites rewrites = ChildRewrites.describe(application.upstream(), WireLimits.PATH_CHARS)
+                .map(BranchAnnouncement::announced)
+                .orElse(null);
+        if (group == null && rewrites == null) {
             return null;
         }
         byte[] program = (group == null ? application.name() : group).getBytes(StandardCharsets.UTF_8);
-        return new ApplicationOptions.Content(UUID.nameUUIDFromBytes(program).toString(), substitutes);
+        return new ApplicationOptions.Content(UUID.nameUUIDFromBytes(program).toString(), List.of(), rewrites);
+    }
+
+    private static ApplicationOptions.Rewrites announced(LocalContent.Rewrites rewrites) {
+        return new ApplicationOptions.Rewrites(
+                rewrites.replacements().stream()
+                        .map(each -> new ApplicationOptions.Replacement(each.from(), each.to(), each.ofAllPaths()))
+                        .toList(),
+                rewrites.complete());
     }
 
     private static boolean needsClientCertificate(ExportedUpstream application) {

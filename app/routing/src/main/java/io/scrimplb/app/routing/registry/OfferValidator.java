@@ -198,7 +198,18 @@ final class OfferValidator {
 
     private static Optional<LocalContent> content(ApplicationOptions options) {
         return Optional.ofNullable(options.content())
-                .map(content -> new LocalContent(content.id(), content.substitutes()));
+                .map(content -> new LocalContent(
+                        content.id(),
+                        content.substitutes(),
+                        Optional.ofNullable(content.rewrites()).map(OfferValidator::rewrites)));
+    }
+
+    private static LocalContent.Rewrites rewrites(ApplicationOptions.Rewrites announced) {
+        return new LocalContent.Rewrites(
+                announced.replacements().stream()
+                        .map(each -> new LocalContent.Replacement(each.from(), each.to(), each.ofAllPaths()))
+                        .toList(),
+                announced.complete());
     }
 
     /**
