@@ -123,6 +123,11 @@ public record Application(
         return endpoint == null ? null : endpoint.host();
     }
 
+    /** Returns a copy whose endpoint is reached at another IP address, from any network. */
+    public Application withHost(String host) {
+        return at(applicationPort, endpoint == null ? NamedEndpoint.of(endpointName(), host) : endpoint.at(host, null));
+    }
+
     /** What tells it from the other endpoints of its application: its name, or else its port. */
     public String endpointName() {
         return endpoint == null ? Integer.toString(applicationPort) : endpoint.name();

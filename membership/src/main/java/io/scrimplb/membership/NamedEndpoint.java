@@ -1,5 +1,9 @@
 package io.scrimplb.membership;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,9 +13,13 @@ import org.jspecify.annotations.Nullable;
  *     {@link #MAX_NAME_CHARS} letters, digits or {@code . _ - : [ ]}
  * @param host an IP address; null for that of the backend. In the configuration it may also be a host name
  * @param network outside this network the address means nothing or another host, as with containers; null if it holds everywhere
+ * @param createdMillis when its container was created, in ms since 1970; 0 if it is not a container
  */
 public record NamedEndpoint(
-        String name, @Nullable String host, @Nullable AddressRange network) {
+        String name,
+        @Nullable String host,
+        @Nullable AddressRange network,
+        @JsonInclude(NON_DEFAULT) long createdMillis) {
     public static final int MAX_NAME_CHARS = 100;
 
     /** Shortens a name that is too long, and keeps it unique. */
@@ -19,11 +27,16 @@ public record NamedEndpoint(
         String fitting = name.length() <= MAX_NAME_CHARS
                 ? name
                 : name.substring(0, MAX_NAME_CHARS - 9) + "-" + Integer.toHexString(name.hashCode());
-        return new NamedEndpoint(fitting, host, null);
+        return new NamedEndpoint(fitting, host, null, 0);
     }
 
     /** The same endpoint at another address. */
     public NamedEndpoint at(@Nullable String otherHost, @Nullable AddressRange otherNetwork) {
-        return new NamedEndpoint(name, otherHost, otherNetwork);
+        return new NamedEndpoint(name, otherHost, otherNetwork, createdMillis);
+    }
+
+    /** The same endpoint as a container that was created at this time. */
+    public NamedEndpoint withCreated(Instant created) {
+        return new NamedEndpoint(name, host, network, created.toEpochMilli());
     }
 }

@@ -9,8 +9,10 @@ import java.util.List;
  * @param urls where clients reach it; empty unless it is served
  * @param notes why it is refused, or what else a person should know, one line each
  * @param takesAway what clients would lose by the change, one line each
+ * @param letsIn whether a removal would not remove the application, but let in its endpoints that were left out because of their filters
  */
-public record Placement(long number, State state, List<String> urls, List<String> notes, List<String> takesAway) {
+public record Placement(
+        long number, State state, List<String> urls, List<String> notes, List<String> takesAway, boolean letsIn) {
     /** How far the application has got. */
     public enum State {
         /** Nothing is in its way, but it is not served yet. */
@@ -29,6 +31,6 @@ public record Placement(long number, State state, List<String> urls, List<String
 
     /** One that takes nothing away. */
     public Placement(long number, State state, List<String> urls, List<String> notes) {
-        this(number, state, urls, notes, List.of());
+        this(number, state, urls, notes, List.of(), false);
     }
 }

@@ -68,7 +68,8 @@ class InquiryExchangeTest {
                 Placement.State.SERVED,
                 List.of("http://blog.test/"),
                 List.of(),
-                List.of("old loses http://blog.test/ to blog"));
+                List.of("old loses http://blog.test/ to blog"),
+                true);
 
         balancer.received(from(WEB, TOKEN), codec.encode(new WireMessage.Answer(served)), 0);
         assertThat(events).isEmpty();

@@ -72,7 +72,7 @@ class WireCodecTest {
                         null,
                         List.of(
                                 full,
-                                full.at(80, new NamedEndpoint("web-1", "172.17.0.2", range("172.17.0.0/16"))),
+                                full.at(80, new NamedEndpoint("web-1", "172.17.0.2", range("172.17.0.0/16"), 7)),
                                 full.at(Application.NO_PORT, NamedEndpoint.of("[fd00::7]:80", null))))),
                 new WireMessage.Progress(new DrainProgress(
                         1,

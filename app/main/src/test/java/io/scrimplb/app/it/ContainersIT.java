@@ -162,6 +162,53 @@ class ContainersIT {
         assertThat(status.stdout()).anyMatch(line -> line.contains("container typo scrimp.domians: unknown key"));
     }
 
+    @Test
+    @Tag(Part.SCENARIOS)
+    void anOlderContainerThatIsRestartedServesOnlyAfterTheCommandThatTheStatusNames() throws Exception {
+        ScriptedEngine engine = rig.closing(new ScriptedEngine(directory));
+        engine.listen();
+        String[] open = {
+            "com.docker.compose.project=shop",
+            "com.docker.compose.service=web",
+            "scrimp.domains=a.test",
+            "scrimp.listen-port=" + listenPort
+        };
+        ObjectNode older = container("older", "127.0.0.1", port, open).put("Created", "2020-01-01T00:00:00Z");
+        ObjectNode newer = container("newer", "127.0.0.2", port, open);
+        newer.withObject("/Config/Labels").put("scrimp.filters.0.allow", "127.0.0.0/8");
+        endpoint("127.0.0.1");
+        endpoint("127.0.0.2");
+        engine.run(older);
+        engine.run(newer);
+        backend(
+                config -> config.put("tunnel", "on").putObject("docker").put("socket", "unix:" + engine.socket()),
+                Optional.of(state()));
+        awaitAnswers("a.test", "/", "127.0.0.2");
+
+        engine.state("older", "exited", "die");
+        Waiting.until("the older container has gone", () -> !problems().contains("is left out"));
+        engine.state("newer", "exited", "die");
+        awaitEndpoints("shop-web", 0);
+        engine.start("older");
+
+        Waiting.until(
+                "the load balancer has decided about the older container",
+                () -> problems().contains("scrimp remove shop-web")
+                        || !balancer.admin().endpoints("shop-web").isEmpty());
+        assertThat(balancer.admin().endpoints("shop-web")).isEmpty();
+
+        Scrimp remove = rig.scrimp("remove", "shop-web")
+                .environment("STATE_DIRECTORY", state().toString())
+                .run();
+        assertThat(remove.stdout()).first().asString().startsWith("let in");
+        assertThat(remove.stdout()).noneMatch(line -> line.contains("removed") || line.contains("delete"));
+        awaitAnswers("a.test", "/", "127.0.0.1");
+    }
+
+    private String problems() throws IOException {
+        return balancer.admin().status().path("problems").toString();
+    }
+
     /** The status changes after the routes, so an answer may have been quicker. */
     private List<String> awaitEndpoints(String application, int count) throws IOException {
         Waiting.until(

@@ -20,7 +20,6 @@ import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
-import io.scrimplb.membership.NamedEndpoint;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -289,11 +288,7 @@ public final class Announcer implements Feature, MembershipEvents {
                 .map(one -> {
                     InetAddress place =
                             addresses.areReachedDirectly(next.tunnel()) ? unusual.get(one.identity()) : null;
-                    return place == null
-                            ? one
-                            : one.at(
-                                    one.applicationPort(),
-                                    NamedEndpoint.of(one.endpointName(), place.getHostAddress()));
+                    return place == null ? one : one.withHost(place.getHostAddress());
                 })
                 .toList();
         List<Application> closed = offered.closed();

@@ -52,6 +52,13 @@ public final class ApplicationChanges implements MembershipEvents {
         }
     }
 
+    /**
+     * What {@link #remove} would do.
+     *
+     * @param letsIn as {@link Placement#letsIn}
+     */
+    public record Removal(Effects effects, boolean letsIn) {}
+
     private final Optional<AddedApplications> added;
     private final Optional<Path> state;
     private final Announcer announcer;
@@ -233,32 +240,36 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /** What {@link #remove} would do; empty if this process has no application of that name, and no path is closed for it. */
-    public synchronized Optional<Effects> effectsOfRemoving(String name) throws RefusedException {
+    public synchronized Optional<Removal> previewRemoval(String name) throws RefusedException {
         ApplicationFlag flag = added().get(name);
-        if (flag == null) {
-            Optional<Effects> reopening = canAskAbout(name)
-                    ? Optional.of(effects(ask(
-                                    Inquiry.Question.REMOVING,
-                                    Application.named(name).closed(0))))
-                            .filter(effects -> !effects.takesAway().isEmpty())
-                    : Optional.empty();
-            if (reopening.isEmpty()) {
-                refuseIfDefined(name);
-            }
-            return reopening;
+        if (flag != null) {
+            return Optional.of(new Removal(effectsOfRemoving(flag), false));
         }
+        if (canAskAbout(name)) {
+            Placement answer =
+                    ask(Inquiry.Question.REMOVING, Application.named(name).closed(0));
+            if (!answer.takesAway().isEmpty()) {
+                return Optional.of(new Removal(effects(answer), answer.letsIn()));
+            }
+        }
+        refuseIfDefined(name);
+        return Optional.empty();
+    }
+
+    private Effects effectsOfRemoving(ApplicationFlag flag) {
+        String name = flag.name();
         Optional<String> origin = announcer.origin(name).filter(place -> !place.equals(AddedApplications.NAME));
         if (origin.isPresent()) {
-            return Optional.of(new Effects(
-                    List.of(name + " is still served, as " + origin.get() + " defines it"), List.of(), false));
+            return new Effects(
+                    List.of(name + " is still served, as " + origin.get() + " defines it"), List.of(), false);
         }
         // An application can be removed also while no load balancer answers.
         Effects unknown = new Effects(List.of(name + " is no longer served from this machine"), List.of(), false);
         try {
             Effects effects = canAskAbout(name) ? effects(ask(Inquiry.Question.REMOVING, flag)) : unknown;
-            return Optional.of(effects.takesAway().isEmpty() ? unknown.and(effects) : effects);
+            return effects.takesAway().isEmpty() ? unknown.and(effects) : effects;
         } catch (RefusedException silent) {
-            return Optional.of(unknown);
+            return unknown;
         }
     }
 

@@ -101,10 +101,11 @@ public final class LocalApplicationResources {
         }
         String name = request.variable("name");
         try {
-            Effects effects = changes.effectsOfRemoving(name).orElse(null);
-            if (effects == null) {
+            ApplicationChanges.Removal removal = changes.previewRemoval(name).orElse(null);
+            if (removal == null) {
                 return Reply.text(404, "this process has no application of that name");
             }
+            Effects effects = removal.effects();
             Optional<Reply> unsaved = Confirmation.isDryRun(request)
                     ? Optional.of(RevisionJson.reply(200, Confirmation.preview(effects)))
                     : Confirmation.refusal(request, effects);
@@ -112,8 +113,11 @@ public final class LocalApplicationResources {
                 return unsaved.get();
             }
             List<String> notes = changes.remove(name);
-            log.info("{} has removed the application {}", request.caller().name(), name);
-            ObjectNode answer = json.createObjectNode().put("message", "removed");
+            String done = removal.letsIn() ? "let in the endpoints that were left out of" : "removed";
+            log.info("{} has {} the application {}", request.caller().name(), done, name);
+            ObjectNode answer = json.createObjectNode()
+                    .put("message", removal.letsIn() ? "let in" : "removed")
+                    .put("let-in", removal.letsIn());
             Confirmation.write(effects, answer);
             notes.forEach(answer.putArray("notes")::add);
             return RevisionJson.reply(200, answer);

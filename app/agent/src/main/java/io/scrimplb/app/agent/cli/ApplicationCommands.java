@@ -157,12 +157,17 @@ public record ApplicationCommands(CommandContext context) {
                         "this machine has no application " + name
                                 + "; scrimp status shows which machine or static backend offers it");
             }
-            context.out().println("removed " + name);
+            boolean letIn =
+                    removed.stream().allMatch(answer -> answer.path("let-in").asBoolean());
+            context.out()
+                    .println(letIn ? "let in the endpoints of " + name + " that were left out" : "removed " + name);
             for (JsonNode answer : removed) {
                 printNotes(answer.path("takes-away"));
                 printNotes(answer.path("notes"));
             }
-            elsewhere.forEach(why -> context.out().println("note: the backend still offers it: " + why));
+            if (!letIn) {
+                elsewhere.forEach(why -> context.out().println("note: the backend still offers it: " + why));
+            }
             return ExitCode.OK;
         });
     }

@@ -125,7 +125,7 @@ final class ContainerTable {
         /** When the owner last had a container. */
         private Instant ownerSeen = Instant.EPOCH;
 
-        /** When the newest container of the owner was created. */
+        /** When the container that {@link #latest} comes from was created. */
         private Instant ownerCreated = Instant.EPOCH;
 
         /** When a container of the owner was last ready; before that, when the application was first seen. */
@@ -432,7 +432,8 @@ final class ContainerTable {
 
     private static ApplicationDefinition endpoint(String name, Candidate candidate, Way way) {
         String host = way.plain() ? null : way.address().getAddress().getHostAddress();
-        NamedEndpoint endpoint = endpoint(candidate.entry().container.name()).at(host, way.network());
+        Container container = candidate.entry().container;
+        NamedEndpoint endpoint = endpoint(container.name(), container.created()).at(host, way.network());
         return candidate.application().config().withName(name).at(way.address().getPort(), endpoint);
     }
 
@@ -494,11 +495,13 @@ final class ContainerTable {
         boolean replaced = now.isBefore(known.lastReady.plus(REPLACEMENT));
         return (replaced ? known.latest.replaced() : known.latest.config())
                 .withName(name)
-                .at(Application.NO_PORT, endpoint(name));
+                .at(Application.NO_PORT, endpoint(name, known.ownerCreated));
     }
 
-    private static NamedEndpoint endpoint(String name) {
-        return NamedEndpoint.of(ContainerLabels.fitting(name, NamedEndpoint.MAX_NAME_CHARS), null);
+    /** With the age, load balancers keep an older container from replacing the protection of a newer one. */
+    private static NamedEndpoint endpoint(String name, Instant created) {
+        return NamedEndpoint.of(ContainerLabels.fitting(name, NamedEndpoint.MAX_NAME_CHARS), null)
+                .withCreated(created);
     }
 
     private static Optional<String> trouble(Entry entry, ApplicationDefinition definition, Instant now) {

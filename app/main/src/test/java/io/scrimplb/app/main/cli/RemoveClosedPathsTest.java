@@ -6,7 +6,9 @@ import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
+import io.scrimplb.app.agent.containers.ScriptedEngine;
 import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.LoadedConfig;
@@ -198,6 +200,36 @@ class RemoveClosedPathsTest {
     }
 
     @Test
+    void anOlderContainerStaysOutAfterTheNewerOneIsDeletedAndEverythingRestarts() throws Exception {
+        Balancer lb = new Balancer("lb", "one");
+        ScriptedEngine engine = new ScriptedEngine(directory);
+        running.push(engine);
+        engine.listen();
+        String[] open = {"scrimp.name=admin", "scrimp.domains=a.test", "scrimp.paths=/admin"};
+        ObjectNode newer = ScriptedEngine.container("newer", "127.0.0.1", site, open);
+        newer.withObject("/Config/Labels").put("scrimp.filters.0.allow", "192.0.2.0/24");
+        engine.run(newer);
+        Path config = Files.writeString(
+                directory.resolve("backend.yaml"),
+                "{%s, admin-address: '127.0.0.1:0', backend-config: {docker: {socket: %s}}}"
+                        .formatted(member("one"), engine.socket()));
+        await().until(() -> Files.exists(directory.resolve("one.seeds")));
+        try (Backend first = Backend.start(load(config, Role.BACKEND), Optional.empty())) {
+            await().until(() -> lb.scrimp("status", "admin").contains("newer"));
+            lb.awaitAdmin(FORBIDDEN);
+        }
+
+        engine.destroy("newer");
+        engine.run(ScriptedEngine.container("older", "127.0.0.1", site, open).put("Created", "2020-01-01T00:00:00Z"));
+        lb.startAgain();
+        running.push(Backend.start(load(config, Role.BACKEND), Optional.empty()));
+
+        await().untilAsserted(() ->
+                assertThat(lb.scrimp("status").replaceAll("\\s+", " ")).contains("its container is older"));
+        assertThat(lb.admin()).isIn(FORBIDDEN, CLOSED);
+    }
+
+    @Test
     void aRestartReportsNoOwnApplicationAsClosed() throws Exception {
         Balancer lb = new Balancer("lb", "one");
         define(lb.apps, PROTECTED);
@@ -244,7 +276,10 @@ class RemoveClosedPathsTest {
         lb.startAgain();
         lb.awaitAdmin(CLOSED);
 
-        assertThat(lb.scrimp("remove", "admin")).startsWith("0 ").contains("with their own filters");
+        assertThat(lb.scrimp("remove", "admin"))
+                .startsWith("0 let in the endpoints of admin that were left out")
+                .contains("with their own filters")
+                .doesNotContain("removed");
         lb.awaitAdmin(OPEN);
     }
 

@@ -231,9 +231,10 @@ final class ClosedPaths {
             }
         }
         Offer decisive =
-                application.hasSeveralEntries() ? application.decisiveOffer().orElse(null) : null;
-        return decisive != null && isProtected(application.name(), decisive)
-                ? application.withLeftOut(rivals, decisive)
+                application.mayHaveRivals() ? application.decisiveOffer().orElse(null) : null;
+        // An older container may be decisive until the application learns what another load balancer has recorded.
+        return decisive != null && rivals.newerThan(decisive).isEmpty() && isProtected(application.name(), decisive)
+                ? application.withLeftOut(application.withContainersInForce(rivals, decisive), decisive)
                 : rivals;
     }
 
@@ -430,8 +431,14 @@ final class ClosedPaths {
             boolean newer = find(new Key(other))
                     .map(known -> ClosedPath.OLDEST_FIRST.compare(other, known) > 0)
                     .orElse(true);
+            Rivals before = rivals(new Key(other));
             if (newer && put(other)) {
                 taken.add(other);
+                if (!other.removed()) {
+                    // The other load balancer may have seen only an older container.
+                    setRivals(new Key(other), other.rivals().withContainersOf(before), now)
+                            .ifPresent(taken::add);
+                }
             } else if (!newer && !isRemoved(new Key(other))) {
                 // Keep the rivals of the older entry too. The newer entry may come from a load balancer that started
                 // too late to see which definition was first.

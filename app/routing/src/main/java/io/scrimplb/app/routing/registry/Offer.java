@@ -53,6 +53,14 @@ record Offer(
     /** One of several endpoints of the application at a member. */
     record Entry(InetSocketAddress endpoint, Terms terms) {}
 
+    /**
+     * The container that a definition comes from; see {@link ContainerProtection}.
+     *
+     * @param createdMillis in ms since 1970
+     * @param filtersHash a hash of its own protective settings
+     */
+    record Container(long createdMillis, String filtersHash) {}
+
     /** The offer itself, or one offer for each of its entries. */
     List<Offer> byEndpoint() {
         return entries.isEmpty()
@@ -117,7 +125,7 @@ record Offer(
                 .toList());
     }
 
-    private static String hash(List<?> parts) {
+    static String hash(List<?> parts) {
         UUID digest = UUID.nameUUIDFromBytes(parts.toString().getBytes(StandardCharsets.UTF_8));
         return Long.toHexString(digest.getMostSignificantBits());
     }
@@ -192,6 +200,7 @@ record Offer(
      * @param branch what is behind it if the source is a child in a tree; else null
      * @param endpointName as {@link Application#endpointName}; empty for a static backend
      * @param content the directory or Unix socket behind its endpoint; empty for an application that listens itself
+     * @param container null unless it comes from the labels of a container
      * @param definitionHash the {@link Offer#definitionHash} of an entry whose own routes differ from those of the whole offer; else null
      */
     record Terms(
@@ -205,6 +214,7 @@ record Offer(
             @Nullable Branch branch,
             String endpointName,
             Optional<LocalContent> content,
+            @Nullable Container container,
             @Nullable String definitionHash) {
         private static final String CONNECTION = "backend-tls, proxy-protocol or hsts";
 
@@ -220,6 +230,7 @@ record Offer(
                     branch,
                     endpointName,
                     content,
+                    container,
                     hash);
         }
 

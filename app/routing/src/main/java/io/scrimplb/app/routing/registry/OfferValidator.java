@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.certificates.PemException;
 import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.model.application.ApplicationVersion;
@@ -9,6 +11,7 @@ import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.wire.ApplicationRules;
 import io.scrimplb.proxy.spec.FilterSpec;
@@ -19,6 +22,7 @@ import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.SpecValidator;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.seed.io.JsonTrees;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -196,6 +200,30 @@ final class OfferValidator {
                 refusals);
     }
 
+    private static Offer.@Nullable Container container(Application application) {
+        NamedEndpoint endpoint = application.endpoint();
+        if (endpoint == null || endpoint.createdMillis() == 0) {
+            return null;
+        }
+        String written = application.options().settings();
+        JsonTrees json = new JsonTrees();
+        List<String> protective = new ArrayList<>();
+        try {
+            for (Map.Entry<String, JsonNode> setting :
+                    json.readTree(written == null ? "{}" : written).properties()) {
+                if (ApplicationSettings.protects(setting.getKey())) {
+                    protective.add(setting.getKey() + json.text(setting.getValue()));
+                }
+            }
+        } catch (JsonProcessingException unreadable) {
+            // Such an offer is refused, and gets no endpoint.
+            return null;
+        }
+        return new Offer.Container(
+                endpoint.createdMillis(),
+                Offer.hash(protective.stream().sorted().toList()));
+    }
+
     private static Optional<LocalContent> content(ApplicationOptions options) {
         return Optional.ofNullable(options.content())
                 .map(content -> new LocalContent(
@@ -364,6 +392,7 @@ final class OfferValidator {
                 branch,
                 source.equals(Offer.STATIC) ? "" : application.endpointName(),
                 content(application.options()),
+                container(application),
                 null);
         boolean usable = connection.isPresent() && settings.isPresent() && pattern.isEmpty();
         return new Offer(

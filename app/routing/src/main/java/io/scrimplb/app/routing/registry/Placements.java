@@ -70,7 +70,7 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
                     .filter(routes.hosts()::contains)
                     .ifPresent(host -> obstacles.add(host + " is the domain of the console; choose another one"));
             if (obstacles.isEmpty() && inquiry.question() == Inquiry.Question.ADDING) {
-                return placement(number, tried(member, facts, inquiry, List.of()));
+                return placement(number, tried(member, facts, inquiry, List.of()), false);
             }
             return new Placement(
                     number, obstacles.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED, List.of(), obstacles);
@@ -106,14 +106,17 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
     /** @param removals as {@link Registry#removals} */
     Placement ofRemoval(RegisteredMember member, MemberFacts facts, Inquiry inquiry, List<ClosedPath> removals) {
         if (!inquiry.application().isClosed()) {
-            return placement(inquiry.number(), tried(member, facts, inquiry, removals));
+            return placement(inquiry.number(), tried(member, facts, inquiry, removals), false);
         }
         List<String> lines = new ArrayList<>();
+        boolean letsIn = false;
         for (ClosedPath entry : removals) {
+            boolean waits = applications.waitsForRemoval(entry.name());
+            letsIn |= waits;
             lines.add(
-                    applications.waitsForRemoval(entry.name())
-                            ? "the endpoints of " + entry.name()
-                                    + " that were left out serve it now, with their own filters"
+                    waits
+                            ? "the earlier protection of " + entry.name()
+                                    + " ends, and the endpoints that were left out serve it with their own filters"
                             : "the paths of " + entry.name()
                                     + " are no longer closed, so other applications get their requests");
             if (applications.closed().hasUnreadableDefinition(entry)) {
@@ -122,7 +125,7 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
             }
         }
         Effects effects = removals.isEmpty() ? Effects.NONE : tried(member, facts, inquiry, removals);
-        return placement(inquiry.number(), effects.and(new Effects(lines, List.of(), false)));
+        return placement(inquiry.number(), effects.and(new Effects(lines, List.of(), false)), letsIn);
     }
 
     private Effects tried(RegisteredMember member, MemberFacts facts, Inquiry inquiry, List<ClosedPath> removals) {
@@ -146,9 +149,9 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
         return effects;
     }
 
-    private static Placement placement(long number, Effects effects) {
+    private static Placement placement(long number, Effects effects, boolean letsIn) {
         Placement.State state = effects.needsConfirmation() ? Placement.State.TO_CONFIRM : Placement.State.FREE;
-        return new Placement(number, state, List.of(), effects.others(), effects.takesAway());
+        return new Placement(number, state, List.of(), effects.others(), effects.takesAway(), letsIn);
     }
 
     /** Many servers may announce at the same time, so only one that comes near another application is tried. */

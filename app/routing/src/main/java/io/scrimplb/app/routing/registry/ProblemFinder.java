@@ -197,6 +197,11 @@ final class ProblemFinder {
                                 : "the tenant " + OfferValidator.printable(application.tenant()))
                         + " at domains or ports that this token does not name: give the application a name and domains of its own,"
                         + " or join with a token that names them all";
+            } else if (application.isKeptOut(offer) && application.isOlderContainer(offer)) {
+                why =
+                        " is left out, because its container is older than the one that protects the application, and has other"
+                                + " filters: start the newer container, or create this one again. "
+                                + wayIn(application, offer);
             } else if (application.isKeptOut(offer)) {
                 why = " is left out, because its filters differ from those that protect the application:"
                         + " give it the same filters, or another application name. " + wayIn(application, offer);

@@ -363,6 +363,11 @@ final class RegisteredApplication {
         return rivals.keepsOut(offer);
     }
 
+    /** Whether an offer is kept out because its container is older than the one whose protection was last in force. */
+    boolean isOlderContainer(Offer offer) {
+        return rivals.newerThan(offer).isPresent();
+    }
+
     /**
      * Returns whether the application has no usable offer, but has a rival of the same owner that {@code scrimp remove}
      * would admit.
@@ -377,12 +382,24 @@ final class RegisteredApplication {
      * operator's decision.
      */
     Rivals withoutSettled(Rivals known) {
-        if (known.waiting().isEmpty()) {
+        if (known.isEmpty()) {
             return known;
         }
         List<Offer> entries = entries(offers.values());
         Rivals open = known.withoutSettled(entries).withoutAskedFor(entries(allOffers()), decisions);
         return adopted.stream().reduce(open, Rivals::without, Rivals::and);
+    }
+
+    /** Records the containers that have the filters of the decisive offer, if that offer serves. */
+    Rivals withContainersInForce(Rivals known, Offer decisive) {
+        List<Offer.Container> containers = entries(allOffers()).stream()
+                .filter(entry ->
+                        entry.answers() && entry.rights().equals(decisive.rights()) && entry.hasFiltersOf(decisive))
+                .flatMap(entry -> Stream.ofNullable(entry.terms().container()))
+                .toList();
+        return containers.isEmpty() || isHeldBack(decisive)
+                ? known
+                : known.withInForce(decisive.rights(), ContainerProtection.of(containers, decisions.decidedAt()));
     }
 
     /**
@@ -404,18 +421,21 @@ final class RegisteredApplication {
             boolean outdated = age == 0
                     ? offers.containsKey(entry.source()) || holders.isStranger(entry)
                     : !undecided && (age > 0 || decisions.isReplaced(version));
-            if (outdated && !isKeptOut(entry) && !FilterHolders.admits(decisive, entry)) {
+            if (outdated
+                    && !isKeptOut(entry)
+                    && known.newerThan(entry).isEmpty()
+                    && !FilterHolders.admits(decisive, entry)) {
                 next = next.withWaiting(entry, decisive, decisions.decidedAt());
             }
         }
         return next;
     }
 
-    /**
-     * Returns whether the application has more than one endpoint or source, counting those of backends that are away.
-     */
-    boolean hasSeveralEntries() {
-        return entries(allOffers()).size() > 1;
+    /** Returns whether the application has a container, or several endpoints or sources, counting backends that are away. */
+    boolean mayHaveRivals() {
+        List<Offer> entries = entries(allOffers());
+        return entries.size() > 1
+                || entries.stream().anyMatch(entry -> entry.terms().container() != null);
     }
 
     private List<Offer> allOffers() {
@@ -555,8 +575,7 @@ final class RegisteredApplication {
     void planVersions(Rollouts rollouts, boolean settled, Instant now) {
         RolloutPlan before = plan;
         decisions = rollouts.state(name);
-        Rivals remaining =
-                rivals.waiting().isEmpty() ? rivals : rivals.withoutAskedFor(entries(allOffers()), decisions);
+        Rivals remaining = rivals.isEmpty() ? rivals : rivals.withoutAskedFor(entries(allOffers()), decisions);
         if (!remaining.equals(rivals)) {
             rivals = remaining;
             settle(now);

@@ -4,8 +4,12 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.routing.rollout.RolloutState;
+import io.scrimplb.membership.Claims;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -22,11 +26,13 @@ import java.util.stream.Stream;
  * @param waiting the rivals that do not get the routes: other applications that have claimed one of them, and offers
  *     for the protected application itself that were left out
  * @param earlier names of other tenants' applications that had one of the routes first, and therefore keep it
+ * @param containers the protection that older containers must not replace, for each owner as in {@link Claims#tenant}. They need no mark
  */
 public record Rivals(
         @JsonInclude(NON_DEFAULT) List<Rival> waiting,
-        @JsonInclude(NON_DEFAULT) List<String> earlier) {
-    public static final Rivals NONE = new Rivals(List.of(), List.of());
+        @JsonInclude(NON_DEFAULT) List<String> earlier,
+        @JsonInclude(NON_DEFAULT) Map<String, ContainerProtection> containers) {
+    public static final Rivals NONE = new Rivals(List.of(), List.of(), Map.of());
 
     /** Maximum number of entries in each list. Further rivals are not recorded. */
     static final int MAX_LISTED = 20;
@@ -105,16 +111,46 @@ public record Rivals(
     public Rivals {
         waiting = waiting.stream().distinct().limit(MAX_LISTED).sorted().toList();
         earlier = earlier.stream().distinct().limit(MAX_LISTED).sorted().toList();
+        containers = Map.copyOf(containers);
     }
 
     Rivals and(Rivals other) {
+        Map<String, ContainerProtection> latest = new HashMap<>(containers);
+        other.containers.forEach((owner, protection) -> latest.merge(owner, protection, ContainerProtection::later));
         return new Rivals(
                 Stream.concat(waiting.stream(), other.waiting.stream()).toList(),
-                Stream.concat(earlier.stream(), other.earlier.stream()).toList());
+                Stream.concat(earlier.stream(), other.earlier.stream()).toList(),
+                latest);
+    }
+
+    /** Whether no offer with the name of the application can be kept out. */
+    boolean isEmpty() {
+        return waiting.isEmpty() && containers.isEmpty();
+    }
+
+    /** Takes the protection of containers from other rivals if it is later. */
+    Rivals withContainersOf(Rivals other) {
+        return and(new Rivals(List.of(), List.of(), other.containers));
+    }
+
+    /** Records that the filters of an owner's containers are in force. */
+    Rivals withInForce(Claims owner, ContainerProtection present) {
+        Map<String, ContainerProtection> next = new HashMap<>(containers);
+        next.merge(owner.tenant(), present, ContainerProtection::followedBy);
+        return new Rivals(waiting, earlier, next);
+    }
+
+    /** The protection that keeps an entry out because its container is older; empty if there is none. */
+    Optional<ContainerProtection> newerThan(Offer entry) {
+        Offer.Container container = entry.terms().container();
+        return container == null
+                ? Optional.empty()
+                : Optional.ofNullable(containers.get(entry.rights().tenant()))
+                        .filter(protection -> protection.keepsOut(container));
     }
 
     private Rivals with(Rival rival) {
-        return and(new Rivals(List.of(rival), List.of()));
+        return and(new Rivals(List.of(rival), List.of(), Map.of()));
     }
 
     boolean isWaiting(String application) {
@@ -130,7 +166,7 @@ public record Rivals(
     }
 
     Rivals withEarlier(String rival) {
-        return isWaiting(rival) ? this : and(new Rivals(List.of(), List.of(rival)));
+        return isWaiting(rival) ? this : and(new Rivals(List.of(), List.of(rival), Map.of()));
     }
 
     /** Adds an offer that is left out because its filters differ from those of the offer in force. */
@@ -149,7 +185,7 @@ public record Rivals(
      * definition. A change of address, version or source makes no difference.
      */
     boolean keepsOut(Offer offer) {
-        return !waiting.isEmpty()
+        return !isEmpty()
                 && (isForeign(offer)
                         || offer.byEndpoint().stream()
                                 .allMatch(entry -> leftOutAfter(entry).isPresent()));
@@ -165,6 +201,10 @@ public record Rivals(
      * out.
      */
     OptionalLong leftOutAfter(Offer entry) {
+        Optional<ContainerProtection> newer = newerThan(entry);
+        if (newer.isPresent()) {
+            return OptionalLong.of(newer.get().decidedAt());
+        }
         return waiting.isEmpty() || isAdoptedBy(entry)
                 ? OptionalLong.empty()
                 : marksOf(entry).mapToLong(Mark::decidedAt).max();
@@ -174,10 +214,18 @@ public record Rivals(
      * Returns a copy without the marks of definitions whose version an operator has asked for since they were left out.
      */
     Rivals withoutAskedFor(Collection<Offer> entries, RolloutState decisions) {
-        return without(mark -> !mark.isForeign()
-                && entries.stream()
-                        .anyMatch(entry -> decisions.isAskedFor(entry.terms().version(), mark.decidedAt())
-                                && mark.hasDefinitionOf(entry)));
+        Map<String, ContainerProtection> kept = new HashMap<>(containers);
+        for (Offer entry : entries) {
+            newerThan(entry)
+                    .filter(newer -> decisions.isAskedFor(entry.terms().version(), newer.decidedAt()))
+                    .ifPresent(newer -> kept.remove(entry.rights().tenant()));
+        }
+        return new Rivals(waiting, earlier, kept)
+                .without(mark -> !mark.isForeign()
+                        && entries.stream()
+                                .anyMatch(entry ->
+                                        decisions.isAskedFor(entry.terms().version(), mark.decidedAt())
+                                                && mark.hasDefinitionOf(entry)));
     }
 
     /**
@@ -212,7 +260,8 @@ public record Rivals(
                 waiting.stream()
                         .filter(rival -> !(rival instanceof Mark mark && ended.test(mark)))
                         .toList(),
-                earlier);
+                earlier,
+                containers);
     }
 
     private Stream<Mark> marksOf(Offer offer) {
@@ -224,7 +273,8 @@ public record Rivals(
 
     int chars() {
         return Stream.concat(waiting.stream().map(Rival::text), earlier.stream())
-                .mapToInt(String::length)
-                .sum();
+                        .mapToInt(String::length)
+                        .sum()
+                + (containers.isEmpty() ? 0 : containers.toString().length());
     }
 }

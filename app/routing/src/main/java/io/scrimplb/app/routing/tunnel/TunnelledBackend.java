@@ -5,7 +5,6 @@ import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipEvents;
-import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.tunnel.TunnelHub;
@@ -181,7 +180,6 @@ final class TunnelledBackend {
 
     private static Application through(InetAddress tunnel, Application application) {
         InetAddress host = TunnelAddress.behind(tunnel, ApplicationAddresses.hostNumber(application));
-        return application.at(
-                application.applicationPort(), NamedEndpoint.of(application.endpointName(), host.getHostAddress()));
+        return application.withHost(host.getHostAddress());
     }
 }

@@ -11,6 +11,7 @@ import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
@@ -18,6 +19,7 @@ import io.scrimplb.proxy.spec.PassthroughSpec;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -424,6 +426,102 @@ class RegistryProtectionTest {
         }
         assertThat(ports()).containsExactly(3000);
         assertThat(cluster.problems()).isEmpty();
+    }
+
+    private static Application container(@Nullable String settings, @Nullable String version, int port, int created) {
+        return admin(settings, port, version)
+                .at(port, NamedEndpoint.of("c" + created, null).withCreated(Instant.ofEpochSecond(created)));
+    }
+
+    /** Announces containers of one backend, the newest first, and returns the ports of those that serve. */
+    private List<Integer> run(Application... containers) {
+        cluster.announce("one", containers);
+        return ports();
+    }
+
+    /** The older container gets the address that the newer one had, as it often does with Docker. */
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+    void aRestartedOlderContainerIsNoNewDefinition(boolean wasProtected, boolean ranTogether) {
+        String old = wasProtected ? ALLOW : null;
+        Application newer = container(OTHER_ALLOW, null, 3001, 2);
+        cluster.backend("one", newer).registry.spec();
+        if (ranTogether) {
+            assertThat(run(newer, container(old, null, 3000, 1))).containsExactly(3001);
+        }
+
+        run(container(OTHER_ALLOW, null, Application.NO_PORT, 2));
+        assertThat(run(container(old, null, 3001, 1))).isEmpty();
+
+        // The newer container is deleted, and the older one restarts with its backend.
+        run(container(old, null, Application.NO_PORT, 1));
+        cluster.leave("one");
+        cluster.nextRun("one", container(old, null, 3000, 1));
+        passDays();
+        assertThat(ports()).isEmpty();
+        assertThat(cluster.problems())
+                .anyMatch(line -> line.contains("create this one again") && line.contains("scrimp remove admin"));
+
+        remove("lb", "admin");
+        assertThat(ports()).containsExactly(3000);
+        assertThat(cluster.problems()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aContainerThatIsCreatedWithTheOldLabelsRollsBack(boolean wasProtected) {
+        String old = wasProtected ? ALLOW : null;
+        Application older = container(old, null, 3000, 1);
+        cluster.backend("one", container(OTHER_ALLOW, null, 3001, 2), older)
+                .registry
+                .spec();
+        assertThat(run(older)).isEmpty();
+
+        assertThat(run(container(old, null, 3002, 3), older)).containsExactlyInAnyOrder(3002, 3000);
+        assertThat(cluster.problems()).isEmpty();
+    }
+
+    @Test
+    void anOlderContainerWithTheSameFiltersStandsInWhateverItsOtherSettingsAre() {
+        cluster.backend("one", container(ALLOW, null, 3001, 2)).registry.spec();
+
+        assertThat(run(container(ALLOW.replace("]}", "], \"queue-timeout\": \"9s\"}"), null, 3000, 1)))
+                .containsExactly(3000);
+    }
+
+    @Test
+    void aRollBackToItsVersionLetsAnOlderContainerIn() throws Exception {
+        Application first = container(ALLOW, "1.0.0", 3000, 1);
+        Application second = container(OTHER_ALLOW, "2.0.0", 3001, 2);
+        cluster.backend("one", first).registry.spec();
+        run(second, first);
+        decide(RolloutAction.PROMOTE, "2.0.0");
+        assertThat(ports()).containsExactly(3001);
+
+        decide(RolloutAction.ROLL_BACK, "2.0.0");
+        assertThat(ports()).containsExactly(3000);
+
+        decide(RolloutAction.PROMOTE, "2.0.0");
+        run(second);
+        assertThat(run(first)).isEmpty();
+    }
+
+    @Test
+    void aLoadBalancerThatHasSeenOnlyTheOlderContainerLearnsOfTheNewerOne() {
+        Application older = container(ALLOW, null, 3000, 1);
+        cluster.backend("one", container(OTHER_ALLOW, null, 3001, 2)).registry.spec();
+        run(older);
+        cluster.clock.advance(RESTART);
+        Registry other = cluster.restarted();
+        other.view(cluster.currentView());
+        cluster.announceTo(other, "one", Claims.UNLIMITED, older);
+        assertThat(versions(other)).hasSize(1);
+
+        cluster.registry.mergeClosedPaths(other.closedPathsToShare());
+        other.mergeClosedPaths(cluster.registry.closedPathsToShare());
+
+        assertThat(ports()).isEmpty();
+        assertThat(versions(other)).isEmpty();
     }
 
     private List<Integer> ports() {

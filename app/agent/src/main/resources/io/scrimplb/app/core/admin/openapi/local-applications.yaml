@@ -63,6 +63,7 @@ components:
               urls: {type: array, items: {type: string}, description: Where clients reach an application that was added}
               notes: {type: array, items: {type: string}}
               replaces: {type: string, description: The application that had this name}
+              let-in: {type: boolean, description: "True if a removal has removed nothing, but has let in the endpoints that were left out because of their filters"}
               effects: {$ref: "#/components/schemas/Effects"}
               takes-away: {$ref: "#/components/schemas/TakesAway"}
               needs-confirmation: {$ref: "#/components/schemas/NeedsConfirmation"}

@@ -1,0 +1,61 @@
+package io.scrimplb.app.routing.registry;
+
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The filters that were last in force for an application in containers, and the age of the newest container that had them.
+ *
+ * <p>The labels of a container cannot change, so its definition is as old as the container, however often it is stopped and started. A
+ * container that was created earlier and has other filters is therefore never a new definition, even if the load balancer has not seen it
+ * before. Immutable.
+ *
+ * @param createdMillis when that container was created, in ms since 1970
+ * @param filters the {@link Offer.Container#filtersHash} of each spelling of those filters that has been seen
+ * @param decidedAt the {@link io.scrimplb.app.routing.rollout.RolloutState#decidedAt} when it was recorded. A person's later decision for the
+ *     version of an older container lets that container in
+ */
+public record ContainerProtection(long createdMillis, List<String> filters, long decidedAt) {
+    /** Filters count as the same if they differ only in logging, for example. Further spellings are treated as other filters. */
+    private static final int MAX_SPELLINGS = 4;
+
+    public ContainerProtection {
+        filters = filters.stream().distinct().limit(MAX_SPELLINGS).sorted().toList();
+    }
+
+    /** @param containers those with the filters in force; not empty */
+    static ContainerProtection of(List<Offer.Container> containers, long decidedAt) {
+        return new ContainerProtection(
+                containers.stream()
+                        .mapToLong(Offer.Container::createdMillis)
+                        .max()
+                        .orElseThrow(),
+                containers.stream().map(Offer.Container::filtersHash).toList(),
+                decidedAt);
+    }
+
+    /** Returns this record updated with what is in force now. The age stays when the newest container goes. */
+    ContainerProtection followedBy(ContainerProtection present) {
+        boolean sameFilters = !Collections.disjoint(filters, present.filters);
+        return new ContainerProtection(
+                Math.max(createdMillis, present.createdMillis),
+                sameFilters
+                        ? Stream.concat(present.filters.stream(), filters.stream())
+                                .toList()
+                        : present.filters,
+                sameFilters && present.createdMillis <= createdMillis ? decidedAt : present.decidedAt);
+    }
+
+    /** Chooses between the records of two load balancers. The decision comes first, because a roll-back leads to an older container. */
+    static ContainerProtection later(ContainerProtection one, ContainerProtection other) {
+        Comparator<ContainerProtection> order = Comparator.comparingLong(ContainerProtection::decidedAt)
+                .thenComparingLong(ContainerProtection::createdMillis);
+        return order.compare(one, other) >= 0 ? one : other;
+    }
+
+    boolean keepsOut(Offer.Container container) {
+        return container.createdMillis() < createdMillis && !filters.contains(container.filtersHash());
+    }
+}
