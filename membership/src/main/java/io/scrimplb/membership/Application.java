@@ -110,6 +110,11 @@ public record Application(
         return endpoint != null && endpoint.name().startsWith(CLOSED);
     }
 
+    /** Whether it comes from the labels of a container. */
+    public boolean isContainer() {
+        return endpoint != null && endpoint.createdMillis() != 0;
+    }
+
     /** Whether clients reach both applications in the same way: at the same port, domains and paths, and with the same protocol. */
     public boolean hasRoutesOf(Application other) {
         return Objects.equals(listenPort, other.listenPort)

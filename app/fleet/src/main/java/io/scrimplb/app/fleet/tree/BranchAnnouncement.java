@@ -151,6 +151,9 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
             Claims tenant = entry.rights().unlimited() ? null : entry.rights();
             Branch branch = new Branch(List.of(Branch.nameOf(self)), 1, 0, Branch.State.STOPPED, tenant);
             for (ClosedPath.Place place : entry.places()) {
+                if (!place.canFallThrough()) {
+                    continue;
+                }
                 closed.add(Application.named(entry.name())
                         .withProtocol(place.protocol())
                         .withDomains(place.domains())

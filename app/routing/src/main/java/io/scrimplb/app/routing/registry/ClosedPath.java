@@ -66,6 +66,9 @@ public record ClosedPath(
             @JsonProperty(required = true) List<String> domains,
             @JsonProperty(required = true) List<String> paths,
             @JsonProperty("static") boolean permitted) {
+        /** Closes nothing. It gives an entry to a container whose routes cannot fall to another application, to remember its protection. */
+        static final Place NOWHERE = new Place(ApplicationProtocol.HTTP, null, List.of(), List.of(), false);
+
         public Place {
             protocol = protocol.isHttp() ? ApplicationProtocol.HTTP : protocol;
             domains = domains.stream().sorted().toList();
@@ -88,7 +91,7 @@ public record ClosedPath(
         }
 
         /** Returns whether another application could get the requests for this place if it were not closed. */
-        boolean canFallThrough() {
+        public boolean canFallThrough() {
             return !protocol.takesWholePort() && !paths.isEmpty();
         }
 

@@ -73,14 +73,26 @@ final class ClosedPaths {
      * @param closes whether the definition has protection or cannot be read
      * @param readable false if only the routes of the definition are known
      * @param accepted whether no part of the definition was refused. Only an accepted definition replaces earlier ones
+     * @param ofContainer whether the definition comes from the labels of a container
      */
-    record Definition(String name, Claims rights, Place place, boolean closes, boolean readable, boolean accepted) {
+    record Definition(
+            String name,
+            Claims rights,
+            Place place,
+            boolean closes,
+            boolean readable,
+            boolean accepted,
+            boolean ofContainer) {
+        Definition {
+            place = ofContainer && !place.canFallThrough() ? Place.NOWHERE : place;
+        }
+
         private Key key() {
             return new Key(name, rights);
         }
 
         private boolean needsEntry() {
-            return closes && place.canFallThrough();
+            return closes && (ofContainer || place.canFallThrough());
         }
     }
 
@@ -590,7 +602,7 @@ final class ClosedPaths {
     /** Replaces an unknown domain with the sites of the owner. */
     private List<Place> resolve(Place place, Claims rights) {
         if (!place.hasUnknownDomain()) {
-            return List.of(place);
+            return place.canFallThrough() ? List.of(place) : List.of();
         }
         Place unknown = place.withDomains(List.of(Application.UNKNOWN_DOMAIN));
         return Stream.of(unknown.withDomains(sites(rights, unknown)), place.withDomains(place.knownDomains()))
@@ -628,6 +640,7 @@ final class ClosedPaths {
             List<Route> closed = assignment.closedRoutes(name);
             Optional<Route> route = closed.stream().findFirst().or(() -> rememberedRoute(applications.get(name), now));
             if (route.isPresent()
+                    && entry.places().stream().anyMatch(Place::canFallThrough)
                     && !isDefined(entry, present)
                     && reported.merge(entry.rights(), 1, Integer::sum) <= MAX_REPORTED) {
                 findings.add(warning(

@@ -146,7 +146,13 @@ final class OfferIntake {
                         && validator.routes(place, rights).isEmpty()
                 ? Optional.empty()
                 : Optional.of(new ClosedPaths.Definition(
-                        name, rights, place, closes, readable, readable && isAccepted(source, name)));
+                        name,
+                        rights,
+                        place,
+                        closes,
+                        readable,
+                        readable && isAccepted(source, name),
+                        application.isContainer()));
     }
 
     private boolean isAccepted(String source, String name) {
@@ -164,7 +170,8 @@ final class OfferIntake {
         String name = application.name();
         ClosedPath.Place place = ClosedPath.Place.of(application, true);
         boolean closes = validator.isProtected(name, application.options().settings());
-        return new ClosedPaths.Definition(name, Claims.UNLIMITED, place, closes, true, isAccepted(Offer.STATIC, name));
+        return new ClosedPaths.Definition(
+                name, Claims.UNLIMITED, place, closes, true, isAccepted(Offer.STATIC, name), false);
     }
 
     /**

@@ -65,7 +65,7 @@ final class StaticOffers {
     void replaceUnreadable(List<Application> closed, Instant now) {
         List<ClosedPaths.Definition> definitions = closed.stream()
                 .map(one -> new ClosedPaths.Definition(
-                        one.name(), Claims.UNLIMITED, ClosedPath.Place.of(one, true), true, false, false))
+                        one.name(), Claims.UNLIMITED, ClosedPath.Place.of(one, true), true, false, false, false))
                 .toList();
         table.closed().define(Offer.STATIC, definitions, now);
     }

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -478,6 +479,25 @@ class RegistryProtectionTest {
         assertThat(run(older)).isEmpty();
 
         assertThat(run(container(old, null, 3002, 3), older)).containsExactlyInAnyOrder(3002, 3000);
+        assertThat(cluster.problems()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"HTTP", "TCP"})
+    void anOlderContainerDoesNotTakeOverAWholePortEither(ApplicationProtocol protocol) {
+        UnaryOperator<Application> atPort = application -> application
+                .withProtocol(protocol)
+                .withListenPort(8500)
+                .withDomains(List.of())
+                .withPaths(List.of("/"));
+        cluster.backend("one", atPort.apply(container(ALLOW, null, 3001, 2)));
+        assertThat(ports()).containsExactly(3001);
+
+        assertThat(run(atPort.apply(container(null, null, 3000, 1)))).isEmpty();
+        assertThat(cluster.problems()).anyMatch(line -> line.contains("scrimp remove admin"));
+
+        remove("lb", "admin");
+        assertThat(ports()).containsExactly(3000);
         assertThat(cluster.problems()).isEmpty();
     }
 
