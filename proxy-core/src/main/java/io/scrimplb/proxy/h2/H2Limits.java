@@ -20,7 +20,7 @@ public final class H2Limits {
 
     /**
      * The same for all streams of a connection together. One stalled stream leaves most of it to the others. See {@link
-     * H2Resources#hasSpareMemory}.
+     * H2Resources#hasSpareMemory}. HTTP/3 needs a larger window.
      */
     public static final int CONNECTION_WINDOW_BYTES = 512 * 1024;
 

@@ -344,6 +344,11 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
                         || progress.unreadBytes() > H2Limits.CONNECTION_WINDOW_BYTES)) {
             goAway();
         }
+        // Waiting uploads may have used up the connection's window, and then no further request can arrive.
+        if (streams.stream().anyMatch(H3ClientStream::uploadWaits)
+                && unexplainedBytes() >= QuicSocket.ASSURED_WINDOW_BYTES) {
+            goAway();
+        }
         if (goingAway && firstRefusedId == ALL_STREAMS && nowNanos - goAwayNanos > progress.reactionNanos()) {
             firstRefusedId = nextStreamId;
             control(new DefaultHttp3GoAwayFrame(firstRefusedId));

@@ -215,6 +215,11 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
         closeIfDone();
     }
 
+    /** Whether the stream is not read, because the endpoint takes no more of the body. */
+    boolean uploadWaits() {
+        return !stream.config().isAutoRead();
+    }
+
     @Override
     public void advance() {
         input.advance();

@@ -92,7 +92,7 @@ final class QuicProgress {
         return unreadBytes;
     }
 
-    /** Bytes of all frames that have arrived, less those that streams have read. */
+    /** Bytes of all frames that have arrived, less those that streams have read. It is never less than what really waits unread. */
     long unexplainedBytes(QuicChannel connection) {
         QuicConnectionStats stats = connection.collectStats().getNow();
         return stats == null ? 0 : stats.recvBytes() - stats.recv() * PACKET_BYTES - allReadBytes;

@@ -48,6 +48,13 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     /** No connection begins above this part of the memory budget. Browsers then use TCP, which needs a tenth of the memory. */
     static final double MAX_UTILIZATION = 0.5;
 
+    /**
+     * Bytes that may wait unread before a connection can run out of flow-control credit, which the head of a request needs too. This is half
+     * of the first window, because quiche renews the credit only when half of it has been read. It is much more than the first window of a
+     * stream, because quiche doubles that window for a distant client, and Netty cannot set a limit for it.
+     */
+    static final int ASSURED_WINDOW_BYTES = 1024 * 1024;
+
     /** Fits the smallest MTU of IPv6, so it is never fragmented (RFC 9000, 14). */
     private static final int SENT_DATAGRAM_BYTES = 1_232;
 
@@ -283,7 +290,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
                 .maxIdleTimeout(SILENCE_SECONDS, TimeUnit.SECONDS)
                 .maxRecvUdpPayloadSize(MAX_DATAGRAM_BYTES)
                 .maxSendUdpPayloadSize(SENT_DATAGRAM_BYTES)
-                .initialMaxData(H2Limits.CONNECTION_WINDOW_BYTES)
+                .initialMaxData(2 * ASSURED_WINDOW_BYTES)
                 .initialMaxStreamsBidirectional(H2Limits.MAX_STREAMS)
                 .initialMaxStreamDataBidirectionalRemote(H2Limits.STREAM_WINDOW_BYTES)
                 .initialMaxStreamsUnidirectional(UNIDIRECTIONAL_STREAMS)

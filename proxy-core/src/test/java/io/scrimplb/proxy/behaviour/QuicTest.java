@@ -23,6 +23,7 @@ import io.scrimplb.proxy.partners.DatagramPath;
 import io.scrimplb.proxy.partners.EndpointExchange;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.QuicPeer;
+import io.scrimplb.proxy.partners.SilentAddress;
 import io.scrimplb.proxy.partners.TestAuthority;
 import io.scrimplb.proxy.partners.UdpEndpoint;
 import io.scrimplb.proxy.spec.CertificateSpec;
@@ -43,11 +44,13 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
@@ -351,6 +354,48 @@ final class QuicTest {
         release.complete(null);
         assertThat(upload.end().text()).isEqualTo(BodyBytes.digest(3, size));
         await().until(() -> proxy.server().memory().used(MemoryBudget.Area.BUFFERS) < H2Limits.STREAM_WINDOW_BYTES);
+    }
+
+    @Test
+    void uploadsThatWaitLeaveRoomInTheWindowForAnotherRequest() throws Exception {
+        proxy.start(specWithSilentEndpoint());
+        QuicPeer client = client();
+
+        // Together they are as large as the window that a single upload of a distant client soon has.
+        sendUploadsThatWait(client, 10);
+
+        assertThat(client.get(HOST, "/").status()).isEqualTo(200);
+        assertThat(client.goAways()).isEmpty();
+    }
+
+    @Test
+    void aClientWhoseWaitingUploadsMayFillTheWindowFinishesItsRequestsAndHasToConnectAgain() throws Exception {
+        proxy.start(specWithSilentEndpoint());
+        QuicPeer client = client();
+        QuicPeer.Call lasting = client.open("POST", HOST, "/digest");
+
+        sendUploadsThatWait(client, 24);
+
+        await().until(() -> !client.goAways().isEmpty());
+        lasting.send(new byte[1_000]);
+        assertThat(lasting.end().text()).isEqualTo(BodyBytes.digest(new byte[1_000]));
+    }
+
+    private SpecBuilder specWithSilentEndpoint() {
+        return spec().upstream("silent", proxy.with(SilentAddress.open()).address())
+                .route(SECURE, HOST, "/silent", "silent")
+                .connect(NEVER);
+    }
+
+    /** Each body fits into the first window of its stream, so only the window of the connection can hold it up. */
+    private static void sendUploadsThatWait(QuicPeer client, int count) throws Exception {
+        List<QuicPeer.Call> uploads = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            uploads.add(client.open("POST", HOST, "/silent"));
+        }
+        for (QuicPeer.Call upload : uploads) {
+            upload.send(new byte[60_000]).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        }
     }
 
     @Test
