@@ -33,7 +33,7 @@ final class KernelBacklog {
     static final int APPLICATION_BYTES = 600 * 1024;
 
     /** With less in the proxy's receive queue, the application has nothing more to send. */
-    private static final int FULL_QUEUE_BYTES = 32 * 1024;
+    static final int FULL_QUEUE_BYTES = 32 * 1024;
 
     /**
      * A connection has stopped reading if it has taken less than {@link #READING_BYTES} for each waiting response in this time. That is long

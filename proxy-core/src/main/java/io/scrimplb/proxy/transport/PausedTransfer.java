@@ -1,6 +1,8 @@
 package io.scrimplb.proxy.transport;
 
 import io.netty.channel.Channel;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,8 +10,11 @@ import org.jspecify.annotations.Nullable;
  * then fills the sockets between the application and the client.
  *
  * <p>The sweep measures those sockets only four times a second, and it spares clients that keep reading. This count is an estimate, but it is
- * up to date and has no exceptions, so it sets the {@linkplain MemoryBudget#maxPausedBytes maximum} that a client can hold at any moment.
+ * up to date and spares no client, so it sets the {@linkplain MemoryBudget#maxPausedBytes maximum} that a client can hold at any moment.
  * The connection whose transfer exceeds the maximum is closed as soon as the current event has been handled.
+ *
+ * <p>A {@linkplain ReceiveWindow#isQuiet quiet} transfer, such as a stream of events, counts only when its data begins to pile up. All streams of
+ * a busy HTTP/2 connection pause together, although most of them hold nothing.
  *
  * <p>An instance belongs to one exchange or relay, and can be used again. It runs on the event loop.
  */
@@ -20,10 +25,16 @@ public final class PausedTransfer {
     /** The buffers of a transfer that has been fast have grown; see {@link ReceiveWindow}. */
     private static final int WIDE_BYTES = 2 * FULL_BYTES;
 
+    /** A quiet transfer is checked again after this time, and then at intervals that grow to that of the sweep. */
+    private static final long FIRST_CHECK_MILLIS = 10;
+
     private final Loop loop;
 
-    /** The client's connection while the transfer is counted; otherwise null. */
+    /** The client's connection while the transfer is paused; otherwise null. */
     private @Nullable Sweepable holder;
+
+    /** Set while the transfer is paused but quiet, and therefore not counted. */
+    private @Nullable Future<?> nextCheck;
 
     private long client;
     private long bytes;
@@ -32,7 +43,7 @@ public final class PausedTransfer {
         this.loop = loop;
     }
 
-    /** Starts counting, unless the transfer is already counted, or the connection comes from a trusted proxy. Closes nothing itself. */
+    /** Starts counting, unless the transfer is already paused, or the connection comes from a trusted proxy. Closes nothing itself. */
     public void begin(Sweepable connection, Channel endpoint) {
         Channel channel = connection.clientChannel();
         if (holder != null || channel == null || ClientAddresses.isShared(channel)) {
@@ -43,9 +54,18 @@ public final class PausedTransfer {
         ReceiveWindow window = ReceiveWindow.of(endpoint);
         int fullBytes = window != null && window.isWide() ? WIDE_BYTES : FULL_BYTES;
         bytes = Math.min(fullBytes, ReceiveWindow.expectedBytes(endpoint));
-        MemoryBudget budget = loop.memory().budget();
-        long maxBytes = budget.maxPausedBytes(channel);
-        if (budget.addPaused(client, bytes) > maxBytes) {
+        countUnlessQuiet(connection, endpoint, loop.memory().budget().maxPausedBytes(channel), FIRST_CHECK_MILLIS);
+    }
+
+    private void countUnlessQuiet(Sweepable connection, Channel endpoint, long maxBytes, long checkMillis) {
+        if (ReceiveWindow.isQuiet(endpoint)) {
+            long laterMillis = Math.min(2 * checkMillis, Loop.SWEEP_MILLIS);
+            Runnable check = () -> countUnlessQuiet(connection, endpoint, maxBytes, laterMillis);
+            nextCheck = loop.executor().schedule(check, checkMillis, TimeUnit.MILLISECONDS);
+            return;
+        }
+        nextCheck = null;
+        if (loop.memory().budget().addPaused(client, bytes) > maxBytes) {
             loop.memory().afterEvent(() -> evictIfStillBeyond(connection, maxBytes));
         }
     }
@@ -56,12 +76,15 @@ public final class PausedTransfer {
         }
     }
 
-    /** Stops counting, because the transfer goes on or has ended. Does nothing if it is not counted. */
+    /** Stops counting, because the transfer goes on or has ended. Does nothing if it is not paused. */
     public void end() {
-        if (holder != null) {
-            holder = null;
+        if (nextCheck != null) {
+            nextCheck.cancel(false);
+            nextCheck = null;
+        } else if (holder != null) {
             loop.memory().budget().addPaused(client, -bytes);
         }
+        holder = null;
     }
 
     /**

@@ -44,6 +44,7 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     private @Nullable Boolean distant;
 
     private long expectedBytes = Long.MAX_VALUE;
+    private int lastReadBytes;
     private int keptUpBytes;
     private boolean paused;
     private long pausedNanos;
@@ -101,6 +102,15 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
         return window == null ? Long.MAX_VALUE : window.expectedBytes;
     }
 
+    /** Whether the channel's current transfer has no known length, and its endpoint has sent only little with the last read and since then. */
+    static boolean isQuiet(Channel channel) {
+        ReceiveWindow window = of(channel);
+        return window != null
+                && window.expectedBytes == Long.MAX_VALUE
+                && window.lastReadBytes < KernelBacklog.FULL_QUEUE_BYTES
+                && window.lastReadBytes + KernelSocket.queues(channel).receiveBytes() < KernelBacklog.FULL_QUEUE_BYTES;
+    }
+
     /** The transfer is complete. What its client has read proves nothing about the next one. */
     public void restart() {
         expectedBytes = Long.MAX_VALUE;
@@ -136,8 +146,9 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
+        lastReadBytes = ((ByteBuf) message).readableBytes();
         if (!wide) {
-            count(ctx.channel(), ((ByteBuf) message).readableBytes());
+            count(ctx.channel(), lastReadBytes);
         }
         ctx.fireChannelRead(message);
     }

@@ -80,8 +80,12 @@ class KernelMemoryTest {
 
     private void awaitOtherRequests() throws IOException {
         together.countDown();
+        awaitOpen(together);
+    }
+
+    private static void awaitOpen(CountDownLatch latch) throws IOException {
         try {
-            together.await();
+            latch.await();
         } catch (InterruptedException e) {
             throw new IOException(e);
         }
@@ -496,6 +500,47 @@ class KernelMemoryTest {
                 proxy.with(RawClient.connect(raw ? proxy.address("raw") : proxy.web(), SMALL_BUFFER))
                         .head("GET /" + LARGE + " HTTP/1.1", "Host: a.test");
         }
+
+        await().until(() -> budget().pausedBytes() == 768 * 1024);
+    }
+
+    /** Starts so many streams on one connection. Each pauses after its first event, and sends a lot once the latch is open. */
+    private H2Client pauseEventStreams(int streams, CountDownLatch flood) throws IOException {
+        CountDownLatch subscribed = new CountDownLatch(streams);
+        HttpEndpoint events = proxy.with(HttpEndpoint.start(exchange -> {
+            subscribed.countDown();
+            awaitOpen(subscribed);
+            exchange.raw("HTTP/1.1 200 OK\r\nConnection: close\r\n\r\ndata: 1\n\n");
+            awaitOpen(flood);
+            write(exchange.out(), LARGE);
+        }));
+        proxy.start(SpecBuilder.webTo(events.address()));
+        H2Client browser = withWindow(1, streams, 0);
+        readData(browser, streams);
+        return browser;
+    }
+
+    @Test
+    void quietStreamsThatPauseTogetherAreNotClosed() throws IOException {
+        int streams = 70;
+        CountDownLatch flood = new CountDownLatch(1);
+        try {
+            H2Client browser = pauseEventStreams(streams, flood);
+
+            assertThat(budget().pausedBytes()).isZero();
+            browser.send(H2Frame.settings(H2Frame.INITIAL_WINDOW_SIZE, 2));
+            readData(browser, streams);
+        } finally {
+            flood.countDown();
+        }
+    }
+
+    @Test
+    void aQuietStreamCountsWhenItsDataPilesUp() throws IOException {
+        CountDownLatch flood = new CountDownLatch(1);
+        pauseEventStreams(1, flood);
+
+        flood.countDown();
 
         await().until(() -> budget().pausedBytes() == 768 * 1024);
     }
