@@ -336,7 +336,11 @@ public final class ByteRelay implements Sweepable {
     }
 
     /** One side has ended its output. Returns whether the relay has ended, which the second one causes. */
-    boolean lastInputEnded() {
+    boolean lastInputEnded(RelaySide side) {
+        if (side == endpointSide) {
+            // All its data has been read, so none is left in its sockets.
+            download.end();
+        }
         openInputs--;
         if (openInputs == 0) {
             end(Ending.CLOSED);

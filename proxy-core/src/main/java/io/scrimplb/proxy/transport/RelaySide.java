@@ -188,7 +188,7 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
         }
         inputOpen = false;
         stopSplicing();
-        if (!relay.lastInputEnded()) {
+        if (!relay.lastInputEnded(this)) {
             peer.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(done -> endPeerOutput());
         }
     }

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -502,6 +503,26 @@ class KernelMemoryTest {
         }
 
         await().until(() -> budget().pausedBytes() == 768 * 1024);
+    }
+
+    @Test
+    void aSessionWhoseEndpointHasSentEverythingNoLongerCounts() throws IOException {
+        ServerSocket server = proxy.with(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
+        proxy.start(SpecBuilder.tcpTo((InetSocketAddress) server.getLocalSocketAddress()));
+        proxy.with(RawClient.connect(proxy.address("raw"), SMALL_BUFFER));
+        Socket application = proxy.with(server.accept());
+        // One piece at a time, so that the end of the output fits into the proxy's socket behind the last one.
+        int pieceBytes = 34_000;
+        for (long sent = pieceBytes; budget().pausedBytes() == 0; sent += pieceBytes) {
+            write(application.getOutputStream(), pieceBytes);
+            long expected = sent;
+            await().until(() -> budget().pausedBytes() > 0
+                    || proxy.server().traffic().listeners().iterator().next().bytesOut() == expected);
+        }
+
+        application.shutdownOutput();
+
+        await().until(() -> budget().pausedBytes() == 0);
     }
 
     /** Starts so many streams on one connection. Each pauses after its first event, and sends a lot once the latch is open. */
