@@ -62,6 +62,11 @@ public interface EndpointStream {
         return null;
     }
 
+    /** Bytes of the response's body that are still to come through the {@link #ownChannel}, or 0 if that is not known. */
+    default long remainingBytes() {
+        return 0;
+    }
+
     /** Bytes of heap that count for this stream beyond a socket. */
     default long codecBytes() {
         return 0;

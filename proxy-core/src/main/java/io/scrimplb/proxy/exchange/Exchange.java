@@ -282,9 +282,9 @@ public final class Exchange {
     }
 
     /** The client takes no more of the response, so the rest of it stays in the connection to the endpoint. */
-    void responseWaits(Channel endpointChannel) {
+    void responseWaits(Channel endpointChannel, long remainingBytes) {
         ticket.responseWaits();
-        paused.begin(client().holder(), endpointChannel);
+        paused.begin(client().holder(), endpointChannel, remainingBytes);
     }
 
     /** The client takes more of the response again. */

@@ -159,7 +159,7 @@ public final class ResponseRelay {
             from.setReading(false);
             Channel own = from.ownChannel();
             if (own != null) {
-                exchange.responseWaits(own);
+                exchange.responseWaits(own, from.remainingBytes());
             }
         }
     }

@@ -155,6 +155,11 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     }
 
     @Override
+    public long remainingBytes() {
+        return body.remaining();
+    }
+
+    @Override
     public HostSilence hostSilence() {
         Channel open = channel;
         return open == null ? HostSilence.SHORT : HostSilence.of(open);

@@ -113,7 +113,7 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
         if (on) {
             paused.end();
         } else {
-            paused.begin(client.holder(), endpoint);
+            paused.begin(client.holder(), endpoint, 0);
         }
     }
 

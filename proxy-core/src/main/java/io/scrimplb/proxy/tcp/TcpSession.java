@@ -134,7 +134,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         this.client = client;
         loop.addToSweep(this);
         loop.memory().charge(Footprint.EXCHANGE);
-        ticket = new RequestPacer.Ticket(() -> true, () -> loop.executor().execute(() -> route(client, lookUp)));
+        ticket = new RequestPacer.Ticket(() -> true, () -> loop.executor().execute(() -> resume(client, lookUp)));
         RequestPacer pacer = ClientAddresses.mayBeShared(client)
                 ? null
                 : loop.memory().shares().pacer(ClientAddresses.clientKey(client));
@@ -145,10 +145,17 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         }
     }
 
-    private void route(Channel client, Function<Snapshot, @Nullable Upstream> lookUp) {
-        if (ended) {
-            return;
+    private void resume(Channel client, Function<Snapshot, @Nullable Upstream> lookUp) {
+        try {
+            if (!ended) {
+                route(client, lookUp);
+            }
+        } catch (RuntimeException e) {
+            abandon(e);
         }
+    }
+
+    private void route(Channel client, Function<Snapshot, @Nullable Upstream> lookUp) {
         unrouted = context.routesExpired(loop.tick()) ? () -> route(client, lookUp) : null;
         if (unrouted != null) {
             return;

@@ -311,7 +311,7 @@ public final class ByteRelay implements Sweepable {
         if (reading) {
             download.end();
         } else {
-            download.begin(this, endpoint);
+            download.begin(this, endpoint, 0);
         }
     }
 

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * up to date and spares no client, so it sets the {@linkplain MemoryBudget#maxPausedBytes maximum} that a client can hold at any moment.
  * The connection whose transfer exceeds the maximum is closed as soon as the current event has been handled.
  *
- * <p>A {@linkplain ReceiveWindow#isQuiet quiet} transfer, such as a stream of events, counts only when its data begins to pile up. All streams of
- * a busy HTTP/2 connection pause together, although most of them hold nothing.
+ * <p>A transfer of unknown length, such as a stream of events, counts only when its data begins to pile up. All streams of a busy HTTP/2
+ * connection pause together, although most of them hold nothing.
  *
  * <p>An instance belongs to one exchange or relay, and can be used again. It runs on the event loop.
  */
@@ -25,7 +25,7 @@ public final class PausedTransfer {
     /** The buffers of a transfer that has been fast have grown; see {@link ReceiveWindow}. */
     private static final int WIDE_BYTES = 2 * FULL_BYTES;
 
-    /** A quiet transfer is checked again after this time, and then at intervals that grow to that of the sweep. */
+    /** A transfer whose data has not piled up is checked again after this time, and then at intervals that grow to that of the sweep. */
     private static final long FIRST_CHECK_MILLIS = 10;
 
     private final Loop loop;
@@ -33,7 +33,7 @@ public final class PausedTransfer {
     /** The client's connection while the transfer is paused; otherwise null. */
     private @Nullable Sweepable holder;
 
-    /** Set while the transfer is paused but quiet, and therefore not counted. */
+    /** Set while the transfer is paused but not counted yet. */
     private @Nullable Future<?> nextCheck;
 
     private long client;
@@ -43,8 +43,12 @@ public final class PausedTransfer {
         this.loop = loop;
     }
 
-    /** Starts counting, unless the transfer is already paused, or the connection comes from a trusted proxy. Closes nothing itself. */
-    public void begin(Sweepable connection, Channel endpoint) {
+    /**
+     * Starts counting, unless the transfer is already paused, or the connection comes from a trusted proxy. Closes nothing itself.
+     *
+     * @param remainingBytes what the endpoint still has to send, or 0 if that is not known
+     */
+    public void begin(Sweepable connection, Channel endpoint, long remainingBytes) {
         Channel channel = connection.clientChannel();
         if (holder != null || channel == null || ClientAddresses.isShared(channel)) {
             return;
@@ -53,18 +57,31 @@ public final class PausedTransfer {
         client = ClientAddresses.clientKey(channel);
         ReceiveWindow window = ReceiveWindow.of(endpoint);
         int fullBytes = window != null && window.isWide() ? WIDE_BYTES : FULL_BYTES;
-        bytes = Math.min(fullBytes, ReceiveWindow.expectedBytes(endpoint));
-        countUnlessQuiet(connection, endpoint, loop.memory().budget().maxPausedBytes(channel), FIRST_CHECK_MILLIS);
+        long maxBytes = loop.memory().budget().maxPausedBytes(channel);
+        if (remainingBytes > 0) {
+            bytes = Math.min(fullBytes, remainingBytes);
+            count(connection, maxBytes);
+        } else {
+            bytes = fullBytes;
+            countWhenPiledUp(connection, endpoint, maxBytes, FIRST_CHECK_MILLIS);
+        }
     }
 
-    private void countUnlessQuiet(Sweepable connection, Channel endpoint, long maxBytes, long checkMillis) {
-        if (ReceiveWindow.isQuiet(endpoint)) {
+    private void countWhenPiledUp(Sweepable connection, Channel endpoint, long maxBytes, long checkMillis) {
+        long unreadBytes = endpoint instanceof UnreadInput.Source tunnel
+                ? tunnel.unreadBytes()
+                : KernelSocket.queues(endpoint).receiveBytes();
+        if (ReceiveWindow.lastReadBytes(endpoint) + unreadBytes >= KernelBacklog.FULL_QUEUE_BYTES) {
+            nextCheck = null;
+            count(connection, maxBytes);
+        } else {
             long laterMillis = Math.min(2 * checkMillis, Loop.SWEEP_MILLIS);
-            Runnable check = () -> countUnlessQuiet(connection, endpoint, maxBytes, laterMillis);
+            Runnable check = () -> countWhenPiledUp(connection, endpoint, maxBytes, laterMillis);
             nextCheck = loop.executor().schedule(check, checkMillis, TimeUnit.MILLISECONDS);
-            return;
         }
-        nextCheck = null;
+    }
+
+    private void count(Sweepable connection, long maxBytes) {
         if (loop.memory().budget().addPaused(client, bytes) > maxBytes) {
             loop.memory().afterEvent(() -> evictIfStillBeyond(connection, maxBytes));
         }
@@ -94,7 +111,7 @@ public final class PausedTransfer {
      */
     public void abandon() {
         long heldBytes = Math.min(bytes, KernelBacklog.APPLICATION_BYTES);
-        if (holder != null && heldBytes > holder.progressMark()) {
+        if (holder != null && nextCheck == null && heldBytes > holder.progressMark()) {
             loop.memory().shares().abandon(client, heldBytes);
         }
         end();

@@ -102,13 +102,10 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
         return window == null ? Long.MAX_VALUE : window.expectedBytes;
     }
 
-    /** Whether the channel's current transfer has no known length, and its endpoint has sent only little with the last read and since then. */
-    static boolean isQuiet(Channel channel) {
+    /** The size of the channel's last read, or 0 if its receive buffer has a fixed size. */
+    static int lastReadBytes(Channel channel) {
         ReceiveWindow window = of(channel);
-        return window != null
-                && window.expectedBytes == Long.MAX_VALUE
-                && window.lastReadBytes < KernelBacklog.FULL_QUEUE_BYTES
-                && window.lastReadBytes + KernelSocket.queues(channel).receiveBytes() < KernelBacklog.FULL_QUEUE_BYTES;
+        return window == null ? 0 : window.lastReadBytes;
     }
 
     /** The transfer is complete. What its client has read proves nothing about the next one. */

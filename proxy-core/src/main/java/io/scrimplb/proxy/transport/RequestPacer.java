@@ -68,9 +68,18 @@ public final class RequestPacer {
     /** So many responses that did not have to wait earn one uncounted request at a time. The small files of a page earn only a few. */
     private static final int RESPONSES_PER_REQUEST = 16;
 
+    /** With a common pacer, each such response earns two uncounted starts instead, so a load test doubles its pace with each round. */
+    private static final int STARTS_PER_RESPONSE = 2;
+
+    /** The most starts that a client can save up for a burst. */
+    private static final int MAX_EARNED_STARTS = 16;
+
     private final Loop loop;
     private final AtomicInteger ofClient;
-    private final boolean countsWaitingResponses;
+
+    /** True for the pacer of an HTTP/2 or HTTP/3 connection, and false for a common one. */
+    private final boolean multiplexed;
+
     private final List<Ticket> counted = new ArrayList<>();
     private final ArrayDeque<Ticket> queue = new ArrayDeque<>(0);
 
@@ -80,13 +89,16 @@ public final class RequestPacer {
     /** Responses that were completed since one last had to wait. Fades while no requests start. */
     private long promptResponses;
 
+    /** See {@link #STARTS_PER_RESPONSE}. */
+    private int earnedStarts;
+
     private long movedNanos;
     private boolean timerSet;
 
-    RequestPacer(Loop loop, long client, boolean countsWaitingResponses) {
+    RequestPacer(Loop loop, long client, boolean multiplexed) {
         this.loop = loop;
         this.ofClient = loop.memory().budget().pacedRequests(client);
-        this.countsWaitingResponses = countsWaitingResponses;
+        this.multiplexed = multiplexed;
     }
 
     /** Creates the pacer for an HTTP/2 or HTTP/3 connection. Returns null if its peer brings many clients, as a trusted proxy does. */
@@ -96,9 +108,9 @@ public final class RequestPacer {
                 : new RequestPacer(loop, ClientAddresses.clientKey(connection), true);
     }
 
-    /** Whether a new pacer would behave like this one. */
+    /** Whether no request is queued or has started recently. */
     boolean isIdle() {
-        return queue.isEmpty() && recent.isEmpty() && counted.isEmpty() && promptResponses == 0;
+        return queue.isEmpty() && recent.isEmpty() && counted.isEmpty();
     }
 
     /** To be called at each sweep. It also finds the room that the client's other connections have made. */
@@ -126,8 +138,7 @@ public final class RequestPacer {
 
     private boolean tryStart(Ticket ticket, int limit) {
         boolean takesData = ticket.takesData.getAsBoolean();
-        boolean earned = takesData && recent.size() < promptResponses / RESPONSES_PER_REQUEST;
-        if (!earned) {
+        if (!takesData || !useEarnedStart()) {
             boolean hasRoom = (takesData && counted.isEmpty()) || ofClient.get() < limit;
             if (!hasRoom || recent.size() >= BURST) {
                 return false;
@@ -139,6 +150,25 @@ public final class RequestPacer {
         movedNanos = loop.now();
         ticket.startNanos = movedNanos;
         return true;
+    }
+
+    private boolean useEarnedStart() {
+        if (multiplexed) {
+            return recent.size() < promptResponses / RESPONSES_PER_REQUEST;
+        }
+        if (earnedStarts == 0) {
+            return false;
+        }
+        earnedStarts--;
+        return true;
+    }
+
+    private void earn() {
+        if (multiplexed) {
+            promptResponses++;
+        } else {
+            earnedStarts = Math.min(MAX_EARNED_STARTS, earnedStarts + STARTS_PER_RESPONSE);
+        }
     }
 
     private void count(Ticket ticket) {
@@ -238,7 +268,7 @@ public final class RequestPacer {
         /** The client takes no more, so the rest of the response stays in the socket to the endpoint. */
         public void responseWaits() {
             if (pacer != null) {
-                waits = pacer.countsWaitingResponses;
+                waits = pacer.multiplexed;
                 hasWaited = true;
                 pacer.promptResponses = 0;
                 if (waits && !counts) {
@@ -278,7 +308,7 @@ public final class RequestPacer {
             }
             pacing.recent.remove(this);
             if (answered && !hasWaited) {
-                pacing.promptResponses++;
+                pacing.earn();
             }
             pacing.startQueued(pacing.loop.now());
         }

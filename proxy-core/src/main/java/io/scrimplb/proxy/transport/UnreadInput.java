@@ -29,6 +29,9 @@ public final class UnreadInput {
     public interface Source {
         /** Does for this channel what {@link UnreadInput#isAbsent} does for a socket. */
         boolean hasNoUnreadInput();
+
+        /** The number of bytes that have arrived and have not been read. */
+        long unreadBytes();
     }
 
     UnreadInput() {}

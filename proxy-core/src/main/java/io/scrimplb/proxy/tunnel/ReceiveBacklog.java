@@ -49,6 +49,10 @@ final class ReceiveBacklog implements Sweepable {
         return next;
     }
 
+    long bytes() {
+        return unread.bytes();
+    }
+
     boolean isEmpty() {
         return unread.isEmpty();
     }

@@ -95,6 +95,11 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
         return true;
     }
 
+    @Override
+    public long unreadBytes() {
+        return unread.bytes();
+    }
+
     /** Sets the check that a backend makes before it confirms a reuse. */
     void confirmReuseIf(BooleanSupplier quiet) {
         applicationIsQuiet = quiet;

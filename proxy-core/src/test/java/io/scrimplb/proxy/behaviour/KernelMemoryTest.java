@@ -541,8 +541,12 @@ class KernelMemoryTest {
         return browser;
     }
 
-    @Test
-    void quietStreamsThatPauseTogetherAreNotClosed() throws IOException {
+    @ParameterizedTest(name = "through a tunnel: {0}")
+    @ValueSource(booleans = {false, true})
+    void quietStreamsThatPauseTogetherAreNotClosed(boolean tunnel) throws IOException {
+        if (tunnel) {
+            proxy.throughTunnel();
+        }
         int streams = 70;
         CountDownLatch flood = new CountDownLatch(1);
         try {
@@ -557,7 +561,21 @@ class KernelMemoryTest {
     }
 
     @Test
-    void aQuietStreamCountsWhenItsDataPilesUp() throws IOException {
+    void aShortResponseThroughATunnelCountsOnlyWithItsLength() {
+        proxy.throughTunnel().start(SpecBuilder.webTo(endpoint.address()));
+
+        withWindow(0, 1, 200_000);
+
+        await().until(() -> budget().pausedBytes() > 0);
+        assertThat(budget().pausedBytes()).isLessThanOrEqualTo(200_000);
+    }
+
+    @ParameterizedTest(name = "through a tunnel: {0}")
+    @ValueSource(booleans = {false, true})
+    void aQuietStreamCountsWhenItsDataPilesUp(boolean tunnel) throws IOException {
+        if (tunnel) {
+            proxy.throughTunnel();
+        }
         CountDownLatch flood = new CountDownLatch(1);
         pauseEventStreams(1, flood);
 

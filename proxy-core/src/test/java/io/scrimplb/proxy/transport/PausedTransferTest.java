@@ -92,7 +92,7 @@ final class PausedTransferTest {
             };
             loop.addToSweep(this);
             transfer = new PausedTransfer(loop);
-            transfer.begin(this, new EmbeddedChannel());
+            transfer.begin(this, new EmbeddedChannel(), 1 << 30);
         }
 
         @Override

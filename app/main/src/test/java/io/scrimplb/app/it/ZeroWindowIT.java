@@ -74,6 +74,7 @@ class ZeroWindowIT {
         OPENED_WINDOW,
         LATE_FIRST_BYTE,
         HTTP1,
+        HTTP1_AFTER_SMALL_RESPONSES,
         TCP,
         /** Replaces its connections before a sweep can find them stalled. */
         HTTP1_ABANDONED,
@@ -216,6 +217,7 @@ class ZeroWindowIT {
                     }
                 }
                 case HTTP1 -> stallConnections(port, 150);
+                case HTTP1_AFTER_SMALL_RESPONSES -> stallUsedConnections(150);
                 case TCP -> stallConnections(tcpPort, 150);
                 case HTTP1_ABANDONED, TCP_ABANDONED -> {
                     closeSockets();
@@ -230,6 +232,19 @@ class ZeroWindowIT {
     private void stallConnections(int to, int connections) throws IOException {
         for (int i = 0; i < connections; i++) {
             connect(to).getOutputStream().write(LARGE_REQUEST);
+        }
+    }
+
+    private void stallUsedConnections(int connections) throws IOException {
+        List<Socket> used = new ArrayList<>();
+        for (int i = 0; i < connections; i++) {
+            Socket socket = connect(port);
+            socket.getOutputStream().write("GET / HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(US_ASCII));
+            socket.getInputStream().read(new byte[1024]);
+            used.add(socket);
+        }
+        for (Socket socket : used) {
+            socket.getOutputStream().write(LARGE_REQUEST);
         }
     }
 
