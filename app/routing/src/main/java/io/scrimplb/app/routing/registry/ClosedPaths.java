@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 final class ClosedPaths {
     /**
      * Maximum number of routes in the operator's entries, as counted by {@link ClosedPath#routes}. At this limit and
-     * the next two, new routes are not recorded; existing entries are never dropped to make room.
+     * the next two, new routes are not recorded; closed routes are never reopened to make room.
      */
     static final int MAX_ROUTES_OF_OPERATOR = 5_000;
 
@@ -59,6 +59,12 @@ final class ClosedPaths {
      * reached, the entries fit into a file of 3 MB.
      */
     static final int MAX_REOPENED = 2_000;
+
+    /**
+     * Maximum number of an owner's entries that close nothing, and only remember the protection of a container that is
+     * gone. The status does not report them, so nobody would remove them, and they would use up the limits above.
+     */
+    private static final int MAX_GONE_CONTAINERS = 50;
 
     /** How long an application has to be without a backend before it is reported as closed. A restart takes less. */
     private static final Duration REPORT_AFTER = Duration.ofSeconds(15);
@@ -175,7 +181,25 @@ final class ClosedPaths {
         if (!entries.isEmpty()) {
             definitions.stream().filter(Definition::accepted).forEach(accepted -> reopenReplaced(accepted, now));
         }
-        own.forEach(one -> close(one.key(), one.place(), now));
+        for (Offered one : own) {
+            if (!one.place().canFallThrough() && places(one.key()).isEmpty()) {
+                forgetGoneContainers(one.key().rights(), now);
+            }
+            close(one.key(), one.place(), now);
+        }
+    }
+
+    /** Drops the oldest of an owner's entries that exceed {@link #MAX_GONE_CONTAINERS}. */
+    private void forgetGoneContainers(Claims owner, Instant now) {
+        Set<Key> present = allOffered().stream().map(Offered::key).collect(Collectors.toSet());
+        List<Key> surplus = all().stream()
+                .filter(entry -> entry.rights().equals(owner) && entry.places().equals(List.of(Place.NOWHERE)))
+                .sorted(ClosedPath.OLDEST_FIRST.reversed())
+                .map(Key::new)
+                .filter(key -> !present.contains(key))
+                .skip(MAX_GONE_CONTAINERS)
+                .toList();
+        surplus.forEach(key -> update(key, places -> places.remove(Place.NOWHERE), now));
     }
 
     /**
@@ -422,6 +446,11 @@ final class ClosedPaths {
             }
         });
         return removals;
+    }
+
+    /** Whether the entry that a removal would replace closes any route, and does not only remember a container. */
+    boolean closesRoutes(ClosedPath removal) {
+        return places(new Key(removal)).stream().anyMatch(Place::canFallThrough);
     }
 
     /** Whether a source that is present still has a definition for this entry that cannot be read. */

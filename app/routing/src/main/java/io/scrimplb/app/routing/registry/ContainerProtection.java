@@ -10,7 +10,9 @@ import java.util.stream.Stream;
  *
  * <p>The labels of a container cannot change, so its definition is as old as the container, however often it is stopped and started. A
  * container that was created earlier and has other filters is therefore never a new definition, even if the load balancer has not seen it
- * before. Immutable.
+ * before. This also holds for a container on another machine, which could otherwise serve without protection as soon as the protected
+ * machine fails. If the clocks of the machines differ, a new container can be mistaken for an older one, and the status then says how to let
+ * it in. Immutable.
  *
  * @param createdMillis when that container was created, in ms since 1970
  * @param filters the {@link Offer.Container#filtersHash} of each spelling of those filters that has been seen

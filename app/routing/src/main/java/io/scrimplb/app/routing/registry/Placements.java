@@ -113,12 +113,16 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
         for (ClosedPath entry : removals) {
             boolean waits = applications.waitsForRemoval(entry.name());
             letsIn |= waits;
-            lines.add(
-                    waits
-                            ? "the earlier protection of " + entry.name()
-                                    + " ends, and the endpoints that were left out serve it with their own filters"
-                            : "the paths of " + entry.name()
-                                    + " are no longer closed, so other applications get their requests");
+            if (waits) {
+                lines.add("the earlier protection of " + entry.name()
+                        + " ends, and the endpoints that were left out serve it with their own filters");
+            } else if (applications.closed().closesRoutes(entry)) {
+                lines.add("the paths of " + entry.name()
+                        + " are no longer closed, so other applications get their requests");
+            } else {
+                lines.add("the earlier protection of " + entry.name()
+                        + " ends, so an older container with other filters can serve it again");
+            }
             if (applications.closed().hasUnreadableDefinition(entry)) {
                 lines.add(
                         "its definition still cannot be used, and will close them again at the next restart or change: correct it or delete it");

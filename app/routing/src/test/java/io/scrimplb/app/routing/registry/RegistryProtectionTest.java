@@ -10,12 +10,15 @@ import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.NamedEndpoint;
+import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.PassthroughSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -498,6 +501,112 @@ class RegistryProtectionTest {
 
         remove("lb", "admin");
         assertThat(ports()).containsExactly(3000);
+        assertThat(cluster.problems()).isEmpty();
+    }
+
+    private static Application database(String name, @Nullable String settings, int created) {
+        return container(settings, null, 3000, created)
+                .withName(name)
+                .withProtocol(ApplicationProtocol.TCP)
+                .withListenPort(8500)
+                .withDomains(List.of())
+                .withPaths(List.of("/"));
+    }
+
+    /** Each {@code docker run} without a name creates an application with a new name. */
+    @Test
+    void deletedContainersWithAWholePortLeaveRoomForProtectedPaths() {
+        Claims shop = new Claims(List.of("a.test"), List.of(PortRange.of(8080), new PortRange(8500, 8501)));
+        // An entry with the protection of a container counts as two routes.
+        int runs = ClosedPaths.MAX_ROUTES_PER_TENANT / 2;
+        Application lasting = database("lasting", ALLOW, 2).withListenPort(8501);
+        cluster.backend("one", database("db", ALLOW, 2).withListenPort(8502)).joinBackends("tenant");
+        announce("one", Claims.UNLIMITED);
+        for (int i = 0; i < runs; i++) {
+            cluster.clock.advance(Duration.ofSeconds(1));
+            announce("tenant", shop, lasting, database("run" + i, ALLOW, 2));
+            cluster.registry.spec();
+        }
+
+        announce("tenant", shop, lasting, SITE, ADMIN);
+        assertThat(cluster.problems()).isEmpty();
+        announce("tenant", shop, lasting, SITE);
+
+        assertThat(cluster.routes()).contains(CLOSED_ROUTE);
+        assertThat(cluster.registry.closedPaths())
+                .filteredOn(entry -> !entry.places().isEmpty())
+                .extracting(entry -> UpstreamSpec.localName(entry.name()))
+                .contains("db", "lasting", "run" + (runs - 1))
+                .doesNotContain("run0");
+    }
+
+    @Test
+    void removingADeletedContainerWithAWholePortDoesNotSpeakOfPaths() {
+        cluster.backend("one", database("db", ALLOW, 2)).registry.spec();
+        announce("one", Claims.UNLIMITED);
+
+        Inquiry removing = new Inquiry(1, Inquiry.Question.REMOVING, http("db").closed(0));
+
+        assertThat(cluster.registry
+                        .placement(cluster.member("lb"), removing, port -> true)
+                        .orElseThrow()
+                        .takesAway())
+                .singleElement()
+                .asString()
+                .contains("an older container");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"one", "two"})
+    void aDeletedContainerWithAWholePortDoesNotKeepOutItsSuccessors(String machine) {
+        cluster.backend("one", database("db", ALLOW, 2)).joinBackends("two");
+        assertThat(ports()).containsExactly(3000);
+        String previous = "one";
+        for (Application next : List.of(
+                database("db", ALLOW, 1),
+                database("db", ALLOW, 3),
+                database("db", OTHER_ALLOW, 4),
+                database("renamed", null, 1),
+                database("db", null, 5))) {
+            announce(previous, Claims.UNLIMITED);
+            assertThat(ports()).isEmpty();
+            announce(machine, Claims.UNLIMITED, next);
+            previous = machine;
+
+            assertThat(ports()).containsExactly(3000);
+            assertThat(cluster.problems()).isEmpty();
+        }
+    }
+
+    /** Nothing but its age shows that this container is not a new definition, so ages are compared across machines too. */
+    @Test
+    void anOlderContainerOnAnotherMachineDoesNotTakeOverFromOneThatHasFailed() {
+        cluster.backend("one", container(ALLOW, null, 3000, 2)).registry.spec();
+        cluster.die("one");
+        passDays();
+
+        cluster.backend("two", container(null, null, 3001, 1));
+
+        assertThat(ports()).isEmpty();
+        assertThat(cluster.problems()).anyMatch(line -> line.contains("clocks") && line.contains("scrimp remove"));
+        remove("lb", "admin");
+        assertThat(ports()).containsExactly(3001);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void replicasWithDifferentClocksCanChangeTheirFiltersInEitherOrder(boolean slowOneFirst) {
+        cluster.backend("slow", container(ALLOW, null, 3000, 1))
+                .backend("fast", container(ALLOW, null, 3001, 601))
+                .registry
+                .spec();
+
+        for (boolean slow : List.of(slowOneFirst, !slowOneFirst)) {
+            cluster.announce(slow ? "slow" : "fast", container(OTHER_ALLOW, null, slow ? 3002 : 3003, slow ? 60 : 660));
+            assertThat(ports()).hasSizeGreaterThan(0);
+        }
+
+        assertThat(ports()).containsExactlyInAnyOrder(3002, 3003);
         assertThat(cluster.problems()).isEmpty();
     }
 
