@@ -205,6 +205,33 @@ class ContainersIT {
         awaitAnswers("a.test", "/", "127.0.0.1");
     }
 
+    @Test
+    @Tag(Part.SCENARIOS)
+    void anOlderServiceThatIsRestartedDoesNotStopTheProtectedOneThatHasReplacedIt() throws Exception {
+        ScriptedEngine engine = rig.closing(new ScriptedEngine(directory));
+        engine.listen();
+        String[] open = {"scrimp.name=site", "scrimp.domains=a.test", "scrimp.listen-port=" + listenPort};
+        ObjectNode green = container("green", "127.0.0.2", port, open);
+        green.withObject("/Config/Labels").put("scrimp.filters.0.allow", "127.0.0.0/8");
+        endpoint("127.0.0.1");
+        endpoint("127.0.0.2");
+        engine.run(container("blue", "127.0.0.1", port, open).put("Created", "2020-01-01T00:00:00Z"));
+        backend(
+                config -> config.put("tunnel", "on").putObject("docker").put("socket", "unix:" + engine.socket()),
+                Optional.of(state()));
+        awaitAnswers("a.test", "/", "127.0.0.1");
+        engine.run(green);
+        Waiting.until("green waits", () -> problems().contains("green is not served"));
+        engine.state("blue", "exited", "die");
+        Waiting.until("green no longer waits", () -> !problems().contains("green is not served"));
+        awaitAnswers("a.test", "/", "127.0.0.2");
+
+        engine.start("blue");
+
+        Waiting.until("blue has been refused", () -> problems().contains("create this one again"));
+        assertThat(HttpClientConnection.get(listenPort, "a.test", "/").body()).startsWith("127.0.0.2");
+    }
+
     private String problems() throws IOException {
         return balancer.admin().status().path("problems").toString();
     }

@@ -131,6 +131,9 @@ final class ContainerTable {
         /** When a container of the owner was last ready; before that, when the application was first seen. */
         private Instant ownerReady;
 
+        /** The container of another service that last served in place of the owner; null if none has. */
+        private @Nullable Candidate standIn;
+
         /** The oldest first. */
         private List<Candidate> candidates = new ArrayList<>();
 
@@ -159,6 +162,18 @@ final class ContainerTable {
                             && covers(
                                     application.config().application(),
                                     latest.config().application()));
+        }
+
+        /**
+         * The service that has stood in with a protection of its own since the owner's container was created. Load balancers give that
+         * older container no more requests, so it must not displace this service.
+         */
+        Optional<String> newerProtection() {
+            return Optional.ofNullable(standIn)
+                    .filter(other -> other.entry().container.created().isAfter(ownerCreated)
+                            && isProtected(other.application())
+                            && !other.application().settings().hasFiltersOf(latest.settings()))
+                    .map(Candidate::service);
         }
 
         private static boolean isProtected(Labelled application) {
@@ -377,6 +392,9 @@ final class ContainerTable {
             known.ownerReady = newest.way().isPresent() ? now : known.ownerReady;
         });
         String serving = servingService(known);
+        if (!Objects.equals(serving, known.owner)) {
+            known.standIn = newestOf(serving, known).orElse(null);
+        }
         Labelled inForce = newestOf(serving, known).map(Candidate::application).orElse(known.latest);
         for (Candidate candidate : known.candidates) {
             Labelled application = candidate.application();
@@ -391,18 +409,24 @@ final class ContainerTable {
                 // The newest first, because its settings count.
                 candidate.way().ifPresent(way -> known.endpoints.add(0, endpoint(name, candidate, way)));
             } else if (candidate.entry().isUp()) {
+                boolean tooOld = !known.mayBeReplacedBy(candidate)
+                        || (candidate.service().equals(known.owner)
+                                && known.newerProtection().isPresent());
                 problems.add("container "
                         + QuotedText.printable(candidate.entry().container.name())
                         + " is not served: the application " + name + " belongs to "
                         + QuotedText.printable(String.valueOf(serving))
                         + ", which has other " + (sameFilters ? "domains or paths" : "filters")
                         + "; give both the same labels, give this one another scrimp.name, or remove the other one"
-                        + (known.mayBeReplacedBy(candidate) ? "" : " and then create this one again"));
+                        + (tooOld ? " and then create this one again" : ""));
             }
         }
     }
 
-    /** The owner, unless it is neither ready nor asleep, and another service can stand in for it on all its routes. */
+    /**
+     * The owner, unless another service can stand in for it on all its routes, and the owner is neither ready nor asleep, or
+     * that service has a {@linkplain Known#newerProtection newer protection}.
+     */
     private static @Nullable String servingService(Known known) {
         ApplicationDefinition wanted = known.latest.config();
         List<String> ready = known.candidates.stream()
@@ -412,6 +436,10 @@ final class ContainerTable {
                                 && known.mayBeReplacedBy(candidate)))
                 .map(Candidate::service)
                 .toList();
+        Optional<String> newer = known.newerProtection().filter(ready::contains);
+        if (newer.isPresent()) {
+            return newer.get();
+        }
         return ready.isEmpty() || ready.contains(known.owner) || wanted.sleep().isPresent()
                 ? known.owner
                 : ready.get(0);

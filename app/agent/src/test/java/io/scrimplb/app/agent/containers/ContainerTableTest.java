@@ -229,6 +229,27 @@ final class ContainerTableTest {
     }
 
     @Test
+    void aNewerContainerWithProtectionThatHasStoodInServesUntilTheOwnerIsCreatedAgain() {
+        Container blue = Container.of(
+                container("blue", "172.17.0.2", 80, DOMAIN, "scrimp.name=site").put("Created", now.toString()),
+                Set.of());
+        table.put(blue, Image.NONE, now);
+        reach();
+        run("green", DOMAIN, "scrimp.name=site", ALLOW);
+        table.interrupted("blue");
+        assertThat(after(Duration.ZERO)).containsExactly("site/green");
+
+        table.put(blue, Image.NONE, now);
+        reach();
+        assertThat(after(Duration.ofDays(1))).containsExactly("site/green");
+        assertThat(problems()).singleElement().asString().contains("blue is not served", "create this one again");
+
+        table.remove("blue");
+        run("blue", DOMAIN, "scrimp.name=site");
+        assertThat(after(Duration.ZERO)).containsExactly("site/blue");
+    }
+
+    @Test
     void aWaitingContainerWithoutProtectionServesOnlyOnceItIsCreatedAgain() {
         run("vault", DOMAIN, ALLOW);
         run("open", DOMAIN, "scrimp.name=vault");
