@@ -57,7 +57,9 @@ final class ContainerTable {
      * @param containers the ids of those that belong to each application, whether they run or not. If some may sleep, only those
      */
     record Result(
-            List<ApplicationDefinition> applications, List<String> problems, Map<String, List<String>> containers) {}
+            List<ApplicationDefinition> applications, List<String> problems, Map<String, List<String>> containers) {
+        static final Result NONE = new Result(List.of(), List.of(), Map.of());
+    }
 
     private static final class Entry {
         private Container container;
@@ -226,7 +228,7 @@ final class ContainerTable {
             entry.image = image;
             entry.labels = InheritedLabels.read(container, image, kinds);
         }
-        boolean sameRun = before.run().equals(container.run());
+        boolean sameRun = before.started().equals(container.started());
         if (!sameRun || before.state() != container.state()) {
             entry.since = now;
         }
@@ -391,6 +393,9 @@ final class ContainerTable {
             known.ownerCreated = newest.entry().container.created();
             known.ownerReady = newest.way().isPresent() ? now : known.ownerReady;
         });
+        if (known.standIn == null) {
+            known.standIn = earlierStandIn(known).orElse(null);
+        }
         String serving = servingService(known);
         if (!Objects.equals(serving, known.owner)) {
             known.standIn = newestOf(serving, known).orElse(null);
@@ -421,6 +426,19 @@ final class ContainerTable {
                         + (tooOld ? " and then create this one again" : ""));
             }
         }
+    }
+
+    /** A container that was already running when the owner's was started may have stood in, although this process has not seen it. */
+    private static Optional<Candidate> earlierStandIn(Known known) {
+        return newestOf(known.owner, known)
+                .flatMap(owner -> known.candidates.stream()
+                        .filter(other -> !other.service().equals(known.owner)
+                                && other.way().isPresent())
+                        .filter(other -> other.entry()
+                                .container
+                                .started()
+                                .isBefore(owner.entry().container.started()))
+                        .reduce((older, newer) -> newer));
     }
 
     /**

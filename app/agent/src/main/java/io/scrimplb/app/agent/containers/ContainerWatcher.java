@@ -107,6 +107,10 @@ public final class ContainerWatcher implements AutoCloseable {
     private String place = "";
     private volatile Optional<String> outage = Optional.empty();
     private boolean listed;
+
+    /** Whether the containers of the first list are known. Until then, the engine's order of answers would decide who owns a name. */
+    private boolean surveyed;
+
     private boolean listing;
     private boolean podman;
     private boolean isolated;
@@ -282,6 +286,13 @@ public final class ContainerWatcher implements AutoCloseable {
             }
         }
         running.keySet().stream().filter(ID.asMatchPredicate()).forEach(toInspect::add);
+        if (!listed && !surveyed) {
+            // A container that the engine is slow to describe must not hold up the others for longer.
+            worker.after(FIRST_RESULT, () -> {
+                surveyed = true;
+                update();
+            });
+        }
         listed = true;
         failures = 0;
         outage = Optional.empty();
@@ -317,8 +328,11 @@ public final class ContainerWatcher implements AutoCloseable {
                 search(port);
             }
         }
-        boolean complete = listed && toInspect.isEmpty() && inspecting.isEmpty();
-        ContainerTable.Result result = table.result(Instant.now(), listed);
+        surveyed |= listed && toInspect.isEmpty() && inspecting.isEmpty() && !searches.containsValue(0);
+        if (!surveyed && outage.isEmpty()) {
+            return;
+        }
+        ContainerTable.Result result = surveyed ? table.result(Instant.now(), listed) : ContainerTable.Result.NONE;
         List<String> problems = new ArrayList<>(outage.stream().toList());
         undescribed.forEach((id, why) -> problems.add(
                 "the engine does not describe the container " + id + " (" + why + "), so it stays as it was"));
@@ -329,9 +343,7 @@ public final class ContainerWatcher implements AutoCloseable {
             published = next;
             consumer.accept(result.applications(), problems);
         }
-        if (outage.isPresent() || (complete && !searches.containsValue(0))) {
-            settled.countDown();
-        }
+        settled.countDown();
     }
 
     /** One question at a time for each container, so that an old answer cannot follow a newer one. */

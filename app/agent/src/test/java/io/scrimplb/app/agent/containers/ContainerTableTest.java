@@ -3,6 +3,7 @@ package io.scrimplb.app.agent.containers;
 import static io.scrimplb.app.agent.containers.ScriptedEngine.container;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.core.config.ApplicationDefinition;
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class ContainerTableTest {
@@ -247,6 +249,23 @@ final class ContainerTableTest {
         table.remove("blue");
         run("blue", DOMAIN, "scrimp.name=site");
         assertThat(after(Duration.ZERO)).containsExactly("site/blue");
+    }
+
+    @ParameterizedTest(name = "blue was started in {0}")
+    @CsvSource({"2020,site/blue", "2022,site/green"})
+    void aNewTableConcludesFromTheStartTimesWhetherANewerProtectionHasStoodIn(int blueStarted, String serving) {
+        table.put(startedIn(2020, blueStarted, "blue", DOMAIN, "scrimp.name=site"), Image.NONE, now);
+        table.put(startedIn(2021, 2021, "green", DOMAIN, "scrimp.name=site", ALLOW), Image.NONE, now);
+
+        reach();
+
+        assertThat(after(Duration.ZERO)).containsExactly(serving);
+    }
+
+    private static Container startedIn(int createdYear, int startedYear, String name, String... labels) {
+        ObjectNode json = container(name, "172.17.0.2", 80, labels).put("Created", createdYear + "-01-01T00:00:00Z");
+        json.withObject("/State").put("StartedAt", startedYear + "-01-01T00:00:01Z");
+        return Container.of(json, Set.of());
     }
 
     @Test

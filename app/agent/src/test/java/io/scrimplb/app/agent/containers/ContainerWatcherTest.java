@@ -116,6 +116,21 @@ final class ContainerWatcherTest {
                 .anyMatch(one -> one.name().equals(name) && one.application().applicationPort() != 0));
     }
 
+    /** The engine describes the containers in any order. */
+    @Test
+    void afterAStartTheOldestServiceOwnsANameFromTheFirstAnnouncementOn() throws IOException {
+        for (int i = 0; i < 20; i++) {
+            engine.run(container("new" + i, "127.0.0.1", port, BLOG, "scrimp.name=vault")
+                    .put("Created", "2021-01-01T00:00:00Z"));
+        }
+
+        watch(container("old", "127.0.0.1", port, BLOG, "scrimp.name=vault", "scrimp.filters.0.allow=10.0.0.0/8")
+                .put("Created", "2020-01-01T00:00:00Z"));
+
+        awaitAnnounced("vault/old");
+        assertThat(announced).containsOnly(List.of("vault/old"));
+    }
+
     @Test
     void replicasAreTheEndpointsOfOneApplicationAndOtherContainersAreIgnored() throws IOException {
         watch(web("web-1"), container("db", "127.0.0.1", port));

@@ -57,7 +57,7 @@ public final class ScriptedEngine implements AutoCloseable {
                 .put("Id", name)
                 .put("Name", "/" + name)
                 .put("Created", Instant.now().toString());
-        json.putObject("State").put("Status", "running").put("StartedAt", "first");
+        json.putObject("State").put("Status", "running").put("StartedAt", Instant.EPOCH.toString());
         ObjectNode config = json.putObject("Config");
         config.putObject("ExposedPorts").putObject(port + "/tcp");
         ObjectNode all = config.putObject("Labels");
@@ -149,7 +149,12 @@ public final class ScriptedEngine implements AutoCloseable {
     }
 
     public void start(String id) {
-        change(id, json -> json.withObject("/State").put("StartedAt", "run " + runs.incrementAndGet()));
+        change(
+                id,
+                json -> json.withObject("/State")
+                        .put(
+                                "StartedAt",
+                                Instant.ofEpochSecond(runs.incrementAndGet()).toString()));
         state(id, "running", "start");
     }
 

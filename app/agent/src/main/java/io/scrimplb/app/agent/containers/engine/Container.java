@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * What the engine says of a container.
  *
  * @param image the id of its image; empty if it has none
- * @param run differs for each start
+ * @param started when it was last started
  * @param variables of its environment, only those that were asked for
  * @param stopSignal as a number
  * @param exposed its TCP ports
@@ -33,7 +33,7 @@ public record Container(
         String image,
         Instant created,
         State state,
-        String run,
+        Instant started,
         Map<String, String> labels,
         Map<String, String> variables,
         int stopSignal,
@@ -92,7 +92,7 @@ public record Container(
                 json.path("Image").asText(""),
                 instant(json.path("Created").asText("")),
                 state(json.path("State")),
-                json.path("State").path("StartedAt").asText(""),
+                instant(json.path("State").path("StartedAt").asText("")),
                 labels(json),
                 variables(json, wanted),
                 signal(config.path("StopSignal").asText("")),
@@ -130,7 +130,7 @@ public record Container(
                 image,
                 created,
                 state,
-                run,
+                started,
                 otherLabels,
                 otherVariables,
                 stopSignal,
