@@ -76,6 +76,7 @@ final class Connector {
         dial.connection = pipeline.connection;
         connections.dialling(pipeline.connection);
         new Bootstrap()
+                .disableResolver()
                 .group(loop)
                 .channel(NioSocketChannel.class)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)

@@ -303,7 +303,9 @@ public final class Dialer {
     }
 
     private static Bootstrap common(Loop loop, Duration timeout) {
+        // Endpoints are IP addresses. A lookup would block the loop.
         return new Bootstrap()
+                .disableResolver()
                 .group(loop.executor())
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, millis(timeout))
                 .option(ChannelOption.WRITE_BUFFER_WATER_MARK, EventLoops.WATER_MARK)
