@@ -140,17 +140,19 @@ public interface ClientStream {
     /** Bytes received for the current request and earlier ones. */
     long bytesIn();
 
-    /** {@link #bytesIn} at the start of the current request. */
-    long bytesInBeforeHead();
+    /** {@link #bytesIn} at the start of the current request. It is 0 if the stream carries only one request. */
+    default long bytesInBeforeHead() {
+        return 0;
+    }
 
     long bytesOut();
 
     /** The part of {@link #bytesOut} that does not wait for the client any more. */
     long bytesTaken();
 
-    /** Counts bytes received through an upgraded connection. */
-    void countIn(int bytes);
+    /** Counts bytes received through an upgraded connection. Only HTTP/1.1 needs this, because its upgrades bypass the stream. */
+    default void countIn(int bytes) {}
 
     /** Counts bytes sent through an upgraded connection, or past this stream into its {@link #plainChannel}. */
-    void countOut(int bytes);
+    default void countOut(int bytes) {}
 }

@@ -300,11 +300,6 @@ final class SubrequestStream implements ClientStream, Sweepable {
     }
 
     @Override
-    public long bytesInBeforeHead() {
-        return 0;
-    }
-
-    @Override
     public long bytesOut() {
         return body.size();
     }
@@ -313,10 +308,4 @@ final class SubrequestStream implements ClientStream, Sweepable {
     public long bytesTaken() {
         return body.size();
     }
-
-    @Override
-    public void countIn(int bytes) {}
-
-    @Override
-    public void countOut(int bytes) {}
 }

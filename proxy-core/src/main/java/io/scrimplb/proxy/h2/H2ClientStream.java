@@ -469,11 +469,6 @@ final class H2ClientStream implements ClientStream, H2Stream {
     }
 
     @Override
-    public long bytesInBeforeHead() {
-        return 0;
-    }
-
-    @Override
     public long bytesOut() {
         return output.bytesOut();
     }
@@ -482,11 +477,4 @@ final class H2ClientStream implements ClientStream, H2Stream {
     public long bytesTaken() {
         return output.bytesTaken();
     }
-
-    /** The upgraded connection counts its own bytes. */
-    @Override
-    public void countIn(int bytes) {}
-
-    @Override
-    public void countOut(int bytes) {}
 }

@@ -485,11 +485,6 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
     }
 
     @Override
-    public long bytesInBeforeHead() {
-        return 0;
-    }
-
-    @Override
     public long bytesOut() {
         return output.bytesOut();
     }
@@ -498,10 +493,4 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
     public long bytesTaken() {
         return output.bytesTaken();
     }
-
-    @Override
-    public void countIn(int bytes) {}
-
-    @Override
-    public void countOut(int bytes) {}
 }
