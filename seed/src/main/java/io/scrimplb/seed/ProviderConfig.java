@@ -21,7 +21,7 @@ public final class ProviderConfig {
     /** A required string. */
     public String text(String key) throws SeedConfigException {
         return optionalText(key)
-                .orElseThrow(() -> new SeedConfigException(key, "provider " + type + " needs '" + key + "'"));
+                .orElseThrow(() -> new SeedConfigException("provider " + type + " needs '" + key + "'"));
     }
 
     /** An optional string or number. A blank string counts as absent. */
@@ -31,7 +31,7 @@ public final class ProviderConfig {
             return Optional.empty();
         }
         if (!node.isTextual() && !node.isNumber()) {
-            throw new SeedConfigException(key, "'" + key + "' must be a string");
+            throw new SeedConfigException("'" + key + "' must be a string");
         }
         String text = node.asText().strip();
         return text.isEmpty() ? Optional.empty() : Optional.of(text);
@@ -43,7 +43,7 @@ public final class ProviderConfig {
         try {
             return text.isPresent() ? Seed.port(text.get()) : defaultPort;
         } catch (IllegalArgumentException e) {
-            throw new SeedConfigException(key, "'" + key + "': " + e.getMessage());
+            throw new SeedConfigException("'" + key + "': " + e.getMessage());
         }
     }
 
@@ -56,7 +56,7 @@ public final class ProviderConfig {
         return switch (node.asText()) {
             case "true" -> true;
             case "false" -> false;
-            default -> throw new SeedConfigException(key, "'" + key + "' must be true or false");
+            default -> throw new SeedConfigException("'" + key + "' must be true or false");
         };
     }
 
@@ -69,7 +69,7 @@ public final class ProviderConfig {
         List<String> texts = new ArrayList<>();
         for (JsonNode element : node) {
             if (!element.isTextual()) {
-                throw new SeedConfigException(key, "'" + key + "' must be a list of strings");
+                throw new SeedConfigException("'" + key + "' must be a list of strings");
             }
             texts.add(element.asText());
         }
@@ -92,6 +92,6 @@ public final class ProviderConfig {
             // Reported below, like a URL with another scheme.
         }
         throw new SeedConfigException(
-                key, "'" + key + "' must be an http or https URL such as https://host/path, without user and password");
+                "'" + key + "' must be an http or https URL such as https://host/path, without user and password");
     }
 }

@@ -7,9 +7,9 @@
  *
  * <p>To add a provider:
  * <ol>
- *   <li>Write {@code provider/XyzSeedProvider} with a nested {@code Factory}. {@code DnsSeedProvider} is an example that
+ *   <li>Write {@code provider/XyzSeedProvider} with a static {@code create}. {@code DnsSeedProvider} is an example that
  *       only reads, {@code HttpSeedProvider} one that also writes.
- *   <li>Add the factory's name to {@code META-INF/services/io.scrimplb.seed.SeedProviderFactory}.
+ *   <li>Add its type and its keys to {@code provider/SeedProviders}.
  *   <li>Describe its keys in {@code io.scrimplb.app.core.config.ProviderSchema}, which checks the configuration and writes its
  *       reference page. {@code ProviderSchemaTest} fails until both know the same keys.
  *   <li>Add it to the table of providers in {@code app/docs/getting-started/more-machines.md}.

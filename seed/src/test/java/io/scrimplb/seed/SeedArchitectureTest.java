@@ -52,8 +52,8 @@ final class SeedArchitectureTest {
     }
 
     @Test
-    void providerDependsOnSeed() {
-        onlyDependOn(SEED + ".provider", SEED, SEED + ".provider");
+    void providerDependsOnSeedAndS3() {
+        onlyDependOn(SEED + ".provider", SEED, SEED + ".s3", SEED + ".provider");
     }
 
     @Test

@@ -1,17 +1,14 @@
 package io.scrimplb.seed.provider;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.seed.ProviderConfig;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedConfigException;
 import io.scrimplb.seed.SeedException;
 import io.scrimplb.seed.SeedProvider;
-import io.scrimplb.seed.SeedProviderFactory;
 import io.scrimplb.seed.io.IoErrorText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import javax.naming.NamingException;
 
 /**
@@ -19,8 +16,6 @@ import javax.naming.NamingException;
  * underscore, sorted by priority. If there are none, takes all A and AAAA addresses of NAME, with the configured port.
  */
 final class DnsSeedProvider implements SeedProvider {
-    private static final String TYPE = "dns";
-
     private static final int MAX_RECORDS = 100;
 
     private static final int MAX_NAME_LENGTH = 253;
@@ -37,31 +32,17 @@ final class DnsSeedProvider implements SeedProvider {
     }
 
     /** Takes {@code name} and, for its A and AAAA addresses, {@code port}. */
-    public static final class Factory implements SeedProviderFactory {
-        @Override
-        public String type() {
-            return TYPE;
+    static SeedProvider create(ProviderConfig config) throws SeedConfigException {
+        String name = config.text("name");
+        if (!name.matches("[A-Za-z0-9_]([A-Za-z0-9_.-]*)") || name.length() > MAX_NAME_LENGTH) {
+            throw new SeedConfigException("'name' is not a DNS name: " + name);
         }
-
-        @Override
-        public Set<String> keys() {
-            return Set.of("name", "port");
-        }
-
-        @Override
-        public SeedProvider create(ObjectNode json) throws SeedConfigException {
-            ProviderConfig config = new ProviderConfig(TYPE, json);
-            String name = config.text("name");
-            if (!name.matches("[A-Za-z0-9_]([A-Za-z0-9_.-]*)") || name.length() > MAX_NAME_LENGTH) {
-                throw new SeedConfigException("name", "'name' is not a DNS name: " + name);
-            }
-            return new DnsSeedProvider(name, config.port("port", Seed.DEFAULT_PORT), DnsLookup.system());
-        }
+        return new DnsSeedProvider(name, config.port("port", Seed.DEFAULT_PORT), DnsLookup.system());
     }
 
     @Override
     public String type() {
-        return TYPE;
+        return "dns";
     }
 
     @Override

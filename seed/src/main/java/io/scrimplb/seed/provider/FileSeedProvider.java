@@ -1,13 +1,11 @@
 package io.scrimplb.seed.provider;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.seed.ProviderConfig;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedConfigException;
 import io.scrimplb.seed.SeedConflictException;
 import io.scrimplb.seed.SeedException;
 import io.scrimplb.seed.SeedProvider;
-import io.scrimplb.seed.SeedProviderFactory;
 import io.scrimplb.seed.SeedSet;
 import io.scrimplb.seed.SeedSnapshot;
 import io.scrimplb.seed.SeedStore;
@@ -30,7 +28,6 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -42,7 +39,6 @@ import java.util.UUID;
  * working locks, two writes within the same milliseconds can lose an entry; it returns when its owner publishes again.
  */
 final class FileSeedProvider implements SeedProvider, SeedStore {
-    private static final String TYPE = "file";
     static final String DEFAULT_NAME = "scrimplb.json";
 
     private final Path configured;
@@ -58,31 +54,18 @@ final class FileSeedProvider implements SeedProvider, SeedStore {
     }
 
     /** Takes {@code path}. */
-    public static final class Factory implements SeedProviderFactory {
-        @Override
-        public String type() {
-            return TYPE;
-        }
-
-        @Override
-        public Set<String> keys() {
-            return Set.of("path");
-        }
-
-        @Override
-        public SeedProvider create(ObjectNode json) throws SeedConfigException {
-            String path = new ProviderConfig(TYPE, json).text("path");
-            try {
-                return new FileSeedProvider(Path.of(path));
-            } catch (InvalidPathException e) {
-                throw new SeedConfigException("path", "'path' is not a path: " + e.getReason());
-            }
+    static SeedProvider create(ProviderConfig config) throws SeedConfigException {
+        String path = config.text("path");
+        try {
+            return new FileSeedProvider(Path.of(path));
+        } catch (InvalidPathException e) {
+            throw new SeedConfigException("'path' is not a path: " + e.getReason());
         }
     }
 
     @Override
     public String type() {
-        return TYPE;
+        return "file";
     }
 
     @Override

@@ -1,13 +1,11 @@
 package io.scrimplb.seed.provider;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.seed.ProviderConfig;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedConfigException;
 import io.scrimplb.seed.SeedConflictException;
 import io.scrimplb.seed.SeedException;
 import io.scrimplb.seed.SeedProvider;
-import io.scrimplb.seed.SeedProviderFactory;
 import io.scrimplb.seed.SeedSet;
 import io.scrimplb.seed.SeedSnapshot;
 import io.scrimplb.seed.SeedStore;
@@ -18,15 +16,12 @@ import java.net.URI;
 import java.net.http.HttpRequest;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Reads the seed object from a URL with GET, and writes it with PUT if the configuration allows that. Writes are
  * conditional on the ETag. If the server sends no ETag, the last writer wins.
  */
 final class HttpSeedProvider implements SeedProvider, SeedStore {
-    private static final String TYPE = "http";
-
     private final URI url;
     private final Optional<String> token;
     private final boolean writable;
@@ -43,34 +38,19 @@ final class HttpSeedProvider implements SeedProvider, SeedStore {
     }
 
     /** Takes {@code url}, {@code token} and {@code writable}. */
-    public static final class Factory implements SeedProviderFactory {
-        @Override
-        public String type() {
-            return TYPE;
+    static SeedProvider create(ProviderConfig config) throws SeedConfigException {
+        URI url = config.optionalHttpUrl("url").orElseThrow(() -> new SeedConfigException("provider http needs 'url'"));
+        Optional<String> token = config.optionalText("token");
+        if (token.isPresent() && !token.get().matches("[!-~]+")) {
+            throw new SeedConfigException(
+                    "'token' has a character that an HTTP header must not contain: use printable ASCII");
         }
-
-        @Override
-        public Set<String> keys() {
-            return Set.of("url", "token", "writable");
-        }
-
-        @Override
-        public SeedProvider create(ObjectNode json) throws SeedConfigException {
-            ProviderConfig config = new ProviderConfig(TYPE, json);
-            URI url = config.optionalHttpUrl("url")
-                    .orElseThrow(() -> new SeedConfigException("url", "provider http needs 'url'"));
-            Optional<String> token = config.optionalText("token");
-            if (token.isPresent() && !token.get().matches("[!-~]+")) {
-                throw new SeedConfigException(
-                        "token", "'token' has a character that an HTTP header must not contain: use printable ASCII");
-            }
-            return new HttpSeedProvider(url, token, config.bool("writable", false));
-        }
+        return new HttpSeedProvider(url, token, config.bool("writable", false));
     }
 
     @Override
     public String type() {
-        return TYPE;
+        return "http";
     }
 
     /** The URL without its query, which may hold a secret. */

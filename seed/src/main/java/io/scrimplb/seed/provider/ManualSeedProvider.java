@@ -1,21 +1,16 @@
 package io.scrimplb.seed.provider;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.seed.ProviderConfig;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedConfigException;
 import io.scrimplb.seed.SeedProvider;
-import io.scrimplb.seed.SeedProviderFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 
 /** The seeds that are written in the configuration itself. Read only. */
 final class ManualSeedProvider implements SeedProvider {
-    private static final String TYPE = "manual";
-
     private final List<Seed> seeds;
 
     private ManualSeedProvider(List<Seed> seeds) {
@@ -23,42 +18,28 @@ final class ManualSeedProvider implements SeedProvider {
     }
 
     /** Takes either {@code ip} or {@code addresses}, and a {@code port} for those that name none. */
-    public static final class Factory implements SeedProviderFactory {
-        @Override
-        public String type() {
-            return TYPE;
+    static SeedProvider create(ProviderConfig config) throws SeedConfigException {
+        int port = config.port("port", Seed.DEFAULT_PORT);
+        List<String> addresses = config.texts("addresses");
+        Optional<String> ip = config.optionalText("ip");
+        if (ip.isPresent() == !addresses.isEmpty()) {
+            throw new SeedConfigException("provider manual needs either 'ip' or 'addresses'");
         }
-
-        @Override
-        public Set<String> keys() {
-            return Set.of("ip", "port", "addresses");
-        }
-
-        @Override
-        public SeedProvider create(ObjectNode json) throws SeedConfigException {
-            ProviderConfig config = new ProviderConfig(TYPE, json);
-            int port = config.port("port", Seed.DEFAULT_PORT);
-            List<String> addresses = config.texts("addresses");
-            Optional<String> ip = config.optionalText("ip");
-            if (ip.isPresent() == !addresses.isEmpty()) {
-                throw new SeedConfigException("addresses", "provider manual needs either 'ip' or 'addresses'");
+        String key = ip.isPresent() ? "ip" : "addresses";
+        List<Seed> seeds = new ArrayList<>();
+        for (String text : ip.map(List::of).orElse(addresses)) {
+            try {
+                seeds.add(Seed.parse(text, port));
+            } catch (IllegalArgumentException e) {
+                throw new SeedConfigException("'" + key + "': " + e.getMessage());
             }
-            String key = ip.isPresent() ? "ip" : "addresses";
-            List<Seed> seeds = new ArrayList<>();
-            for (String text : ip.map(List::of).orElse(addresses)) {
-                try {
-                    seeds.add(Seed.parse(text, port));
-                } catch (IllegalArgumentException e) {
-                    throw new SeedConfigException(key, "'" + key + "': " + e.getMessage());
-                }
-            }
-            return new ManualSeedProvider(seeds);
         }
+        return new ManualSeedProvider(seeds);
     }
 
     @Override
     public String type() {
-        return TYPE;
+        return "manual";
     }
 
     @Override

@@ -26,17 +26,17 @@ record S3Location(String bucket, String key, String region, URI object) {
     static S3Location from(ProviderConfig config, Environment environment) throws SeedConfigException {
         String bucket = config.text("bucket");
         if (!BUCKET.matcher(bucket).matches()) {
-            throw new SeedConfigException("bucket", "'bucket' is not a valid bucket name: " + bucket);
+            throw new SeedConfigException("'bucket' is not a valid bucket name: " + bucket);
         }
         String key = config.optionalText("key").orElse(DEFAULT_KEY);
         key = key.startsWith("/") ? key.substring(1) : key;
         if (key.isEmpty() || key.getBytes(StandardCharsets.UTF_8).length > MAX_KEY_BYTES) {
-            throw new SeedConfigException("key", "'key' must be 1 to " + MAX_KEY_BYTES + " bytes long");
+            throw new SeedConfigException("'key' must be 1 to " + MAX_KEY_BYTES + " bytes long");
         }
         Optional<URI> endpoint = config.optionalHttpUrl("endpoint");
         if (endpoint.filter(url -> url.getQuery() != null || url.getFragment() != null)
                 .isPresent()) {
-            throw new SeedConfigException("endpoint", "'endpoint' must be a URL without '?' and '#'");
+            throw new SeedConfigException("'endpoint' must be a URL without '?' and '#'");
         }
         Optional<String> region = config.optionalText("region")
                 .or(() -> environment.get("AWS_REGION"))
@@ -44,7 +44,7 @@ record S3Location(String bucket, String key, String region, URI object) {
                 .or(() -> endpoint.map(any -> DEFAULT_REGION));
         if (region.isEmpty() || !REGION.matcher(region.get()).matches()) {
             throw new SeedConfigException(
-                    "region", "provider s3 needs 'region', such as eu-west-1 (or AWS_REGION in the environment)");
+                    "provider s3 needs 'region', such as eu-west-1 (or AWS_REGION in the environment)");
         }
         // Amazon's wildcard certificate does not cover bucket names with a dot, so they go into the path.
         boolean pathStyle = config.bool("path-style", endpoint.isPresent() || bucket.indexOf('.') >= 0);

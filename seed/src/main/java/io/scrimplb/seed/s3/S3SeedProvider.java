@@ -1,6 +1,5 @@
 package io.scrimplb.seed.s3;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.seed.Environment;
 import io.scrimplb.seed.ProviderConfig;
 import io.scrimplb.seed.Seed;
@@ -8,7 +7,6 @@ import io.scrimplb.seed.SeedConfigException;
 import io.scrimplb.seed.SeedConflictException;
 import io.scrimplb.seed.SeedException;
 import io.scrimplb.seed.SeedProvider;
-import io.scrimplb.seed.SeedProviderFactory;
 import io.scrimplb.seed.SeedSet;
 import io.scrimplb.seed.SeedSnapshot;
 import io.scrimplb.seed.SeedStore;
@@ -20,7 +18,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,8 +26,7 @@ import org.slf4j.LoggerFactory;
  * answers 501 to such a condition, later writes are unconditional. An entry that is lost to a concurrent write then
  * returns when its owner publishes again.
  */
-final class S3SeedProvider implements SeedProvider, SeedStore {
-    private static final String TYPE = "s3";
+public final class S3SeedProvider implements SeedProvider, SeedStore {
     private static final Logger log = LoggerFactory.getLogger(S3SeedProvider.class);
     private static final byte[] NO_BODY = {};
 
@@ -48,30 +44,17 @@ final class S3SeedProvider implements SeedProvider, SeedStore {
     }
 
     /** Takes {@code bucket}, {@code region}, {@code key}, {@code endpoint} and {@code path-style}. */
-    public static final class Factory implements SeedProviderFactory {
-        @Override
-        public String type() {
-            return TYPE;
-        }
-
-        @Override
-        public Set<String> keys() {
-            return Set.of("bucket", "region", "key", "endpoint", "path-style");
-        }
-
-        @Override
-        public SeedProvider create(ObjectNode json) throws SeedConfigException {
-            Environment environment = Environment.system();
-            return new S3SeedProvider(
-                    S3Location.from(new ProviderConfig(TYPE, json), environment),
-                    new CachedCredentials(new CredentialsChain(environment)::find, Clock.systemUTC()),
-                    BoundedHttpClient.remote());
-        }
+    public static SeedProvider create(ProviderConfig config) throws SeedConfigException {
+        Environment environment = Environment.system();
+        return new S3SeedProvider(
+                S3Location.from(config, environment),
+                new CachedCredentials(new CredentialsChain(environment)::find, Clock.systemUTC()),
+                BoundedHttpClient.remote());
     }
 
     @Override
     public String type() {
-        return TYPE;
+        return "s3";
     }
 
     @Override

@@ -19,7 +19,7 @@ import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.membership.wire.WireLimits;
-import io.scrimplb.seed.SeedProviders;
+import io.scrimplb.seed.provider.SeedProviders;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
@@ -132,10 +132,8 @@ class HostileMemberIT {
         Membership member = JGroupsMembership.start(
                 new MembershipSpec("scrimp", Role.BACKEND, "member", here, 0, 0, null, 0),
                 credentials,
-                SeedProviders.load()
-                        .create(
-                                "file",
-                                Site.object().put("path", site.seedFile().toString())),
+                SeedProviders.create(
+                        "file", Site.object().put("path", site.seedFile().toString())),
                 new MembershipEvents() {
                     @Override
                     public void viewChanged(ClusterView view) {}

@@ -18,7 +18,7 @@ import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.proxy.balance.EndpointTokens;
 import io.scrimplb.seed.SeedConfigException;
 import io.scrimplb.seed.SeedProvider;
-import io.scrimplb.seed.SeedProviders;
+import io.scrimplb.seed.provider.SeedProviders;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -44,7 +44,7 @@ public final class ClusterSetup {
 
     public static SeedProvider seedProvider(SeedSourceConfig config) throws StartException {
         try {
-            return SeedProviders.load().create(config.provider(), config.providerConfig());
+            return SeedProviders.create(config.provider(), config.providerConfig());
         } catch (SeedConfigException e) {
             throw new StartException(StartException.Kind.CONFIGURATION, "provider-config: " + e.getMessage());
         }

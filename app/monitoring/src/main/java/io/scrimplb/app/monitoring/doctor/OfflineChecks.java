@@ -11,7 +11,7 @@ import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.SeedProvider;
-import io.scrimplb.seed.SeedProviders;
+import io.scrimplb.seed.provider.SeedProviders;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -77,8 +77,8 @@ public final class OfflineChecks {
     }
 
     private static List<Diagnosis> seeds(ScrimpConfig config) throws Exception {
-        try (SeedProvider provider = SeedProviders.load()
-                .create(config.seedSource().provider(), config.seedSource().providerConfig())) {
+        try (SeedProvider provider = SeedProviders.create(
+                config.seedSource().provider(), config.seedSource().providerConfig())) {
             return new SeedCheck(
                             provider, Optional::empty, config.loadBalancer().pushPeriod(), Clock.systemUTC())
                     .run();

@@ -1,59 +1,63 @@
-package io.scrimplb.seed;
+package io.scrimplb.seed.provider;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.seed.Seed;
+import io.scrimplb.seed.SeedConfigException;
+import io.scrimplb.seed.SeedProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class SeedProvidersTest {
-    private final SeedProviders providers = SeedProviders.load();
-
     private static ObjectNode json(String text) throws Exception {
         return (ObjectNode) new ObjectMapper().readTree(text.replace('\'', '"'));
     }
 
     @Test
     void findsAllProvidersOfThisModule() {
-        assertThat(providers.types()).containsExactlyInAnyOrder("manual", "file", "s3", "dns", "http", "dummy");
+        assertThat(SeedProviders.KEYS.keySet())
+                .containsExactlyInAnyOrder("manual", "file", "s3", "dns", "http", "dummy");
     }
 
     @Test
     void typesAreFoundInAnyCase() throws Exception {
-        assertThat(providers.create("DUMMY", json("{}")).type()).isEqualTo("dummy");
+        assertThat(SeedProviders.create("DUMMY", json("{}")).type()).isEqualTo("dummy");
     }
 
     @Test
     void readsOneManualAddressWithItsPortAsAString() throws Exception {
-        SeedProvider manual = providers.create("Manual", json("{'ip':'[fd02:c0df:1500:1::10]','port':'9998'}"));
+        SeedProvider manual = SeedProviders.create("Manual", json("{'ip':'[fd02:c0df:1500:1::10]','port':'9998'}"));
         assertThat(manual.seeds()).containsExactly(new Seed("fd02:c0df:1500:1::10", 9998, null));
         assertThat(manual.store()).isEmpty();
     }
 
     @Test
     void readsSeveralManualAddresses() throws Exception {
-        SeedProvider manual = providers.create("manual", json("{'addresses':['a:1','[::1]:2','b']}"));
+        SeedProvider manual = SeedProviders.create("manual", json("{'addresses':['a:1','[::1]:2','b']}"));
         assertThat(manual.seeds()).extracting(Seed::hostPort).containsExactly("a:1", "[::1]:2", "b:9999");
     }
 
     @Test
     void createsEveryProviderFromItsConfiguration() throws Exception {
         String s3 = "{'bucket':'b.x','region':'eu-west-1'}";
-        assertThat(providers.create("s3", json(s3)).location()).isEqualTo("s3://b.x/scrimplb");
-        assertThat(providers.create("file", json("{'path':'/x/y'}")).location()).isEqualTo("file /x/y");
-        assertThat(providers.create("dns", json("{'name':'lb.example.com'}")).location())
+        assertThat(SeedProviders.create("s3", json(s3)).location()).isEqualTo("s3://b.x/scrimplb");
+        assertThat(SeedProviders.create("file", json("{'path':'/x/y'}")).location())
+                .isEqualTo("file /x/y");
+        assertThat(SeedProviders.create("dns", json("{'name':'lb.example.com'}"))
+                        .location())
                 .contains("lb.example.com");
-        SeedProvider http = providers.create("http", json("{'url':'https://h/p?key=k'}"));
+        SeedProvider http = SeedProviders.create("http", json("{'url':'https://h/p?key=k'}"));
         assertThat(http.location()).isEqualTo("https://h/p");
         assertThat(http.store()).isEmpty();
     }
 
     @Test
     void anUnknownTypeListsTheKnownOnes() {
-        assertThatThrownBy(() -> providers.create("consul", json("{}")))
+        assertThatThrownBy(() -> SeedProviders.create("consul", json("{}")))
                 .isInstanceOf(SeedConfigException.class)
                 .hasMessage("unknown provider 'consul': use one of dns, dummy, file, http, manual, s3");
     }
@@ -82,15 +86,14 @@ final class SeedProvidersTest {
                 "dummy|{'x':1}|x"
             })
     void anErrorNamesTheKey(String type, String config, String key) {
-        assertThatThrownBy(() -> providers.create(type, json(config)))
-                .isInstanceOfSatisfying(SeedConfigException.class, e -> {
-                    assertThat(e.key()).contains(key);
-                    assertThat(e).message().contains("'" + key + "'").doesNotContain("\n");
-                });
+        assertThatThrownBy(() -> SeedProviders.create(type, json(config)))
+                .isInstanceOf(SeedConfigException.class)
+                .hasMessageContaining("'" + key + "'")
+                .hasMessageNotContaining("\n");
     }
 
     @Test
     void dummyHasNothingToPublishTo() throws Exception {
-        assertThat(providers.create("dummy", json("{}")).store()).isEmpty();
+        assertThat(SeedProviders.create("dummy", json("{}")).store()).isEmpty();
     }
 }
