@@ -47,11 +47,6 @@ public record Branch(
         path = List.copyOf(path);
     }
 
-    /** Of an application of the child's operator. */
-    public Branch(List<String> path, int endpoints, int weight, State state) {
-        this(path, endpoints, weight, state, null);
-    }
-
     /** How a load balancer is called in a path: its name for people, and enough of its id to tell it from all others. */
     public static String nameOf(Member loadBalancer) {
         String name = loadBalancer.name().replaceAll("[^A-Za-z0-9._-]", "_");

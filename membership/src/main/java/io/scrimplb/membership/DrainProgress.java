@@ -29,16 +29,6 @@ public record DrainProgress(
         usage = Map.copyOf(usage);
     }
 
-    /** Without usage. */
-    public DrainProgress(long number, Map<String, Integer> inFlight, Set<String> needed, List<String> unreachable) {
-        this(number, inFlight, needed, unreachable, Map.of());
-    }
-
-    /** While no load balancer is unreachable. */
-    public DrainProgress(long number, Map<String, Integer> inFlight, Set<String> needed) {
-        this(number, inFlight, needed, List.of());
-    }
-
     public DrainProgress with(List<String> unreachableLoadBalancers) {
         return new DrainProgress(number, inFlight, needed, unreachableLoadBalancers, usage);
     }

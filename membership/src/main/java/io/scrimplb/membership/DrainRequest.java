@@ -17,9 +17,4 @@ public record DrainRequest(long number, boolean leaving, Set<String> application
         applications = Set.copyOf(applications);
         holds = Map.copyOf(holds);
     }
-
-    /** Without holds. */
-    public DrainRequest(long number, boolean leaving, Set<String> applications) {
-        this(number, leaving, applications, Map.of());
-    }
 }

@@ -24,29 +24,4 @@ public record MembershipSpec(
         int portRange,
         @Nullable InetAddress advertiseAddress,
         int advertisePort,
-        long applicationHeapBytes) {
-    /** Enough for thousands of applications. */
-    public static final long DEFAULT_APPLICATION_HEAP_BYTES = 128L << 20;
-
-    /** With {@link #DEFAULT_APPLICATION_HEAP_BYTES}. */
-    public MembershipSpec(
-            String clusterName,
-            Role role,
-            String memberName,
-            InetAddress bindAddress,
-            int bindPort,
-            int portRange,
-            @Nullable InetAddress advertiseAddress,
-            int advertisePort) {
-        this(
-                clusterName,
-                role,
-                memberName,
-                bindAddress,
-                bindPort,
-                portRange,
-                advertiseAddress,
-                advertisePort,
-                DEFAULT_APPLICATION_HEAP_BYTES);
-    }
-}
+        long applicationHeapBytes) {}

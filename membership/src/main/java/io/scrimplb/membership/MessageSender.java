@@ -3,9 +3,6 @@ package io.scrimplb.membership;
 /** Sends messages to other load balancers. Thread-safe. */
 @FunctionalInterface
 public interface MessageSender {
-    /** Before the process has joined a cluster: drops everything. */
-    MessageSender NONE = (loadBalancerId, topic, content) -> {};
-
     /**
      * Sends a message to another load balancer, over a connection that proved its id and role. The connection is encrypted
      * if the cluster has a secret. Without a secret, anybody in the cluster's network can pretend to be a load

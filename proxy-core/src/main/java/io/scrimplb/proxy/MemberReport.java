@@ -28,9 +28,4 @@ public record MemberReport(
         notReady = Set.copyOf(notReady);
         holds = Map.copyOf(holds);
     }
-
-    /** Of a member that holds nothing. */
-    public MemberReport(boolean leaving, Set<String> draining, Set<String> notReady, @Nullable EndpointLoad load) {
-        this(leaving, draining, notReady, load, Map.of());
-    }
 }

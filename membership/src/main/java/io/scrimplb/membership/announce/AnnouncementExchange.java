@@ -44,11 +44,6 @@ public final class AnnouncementExchange {
      * @param address IP address at the other end of its connection
      */
     public record Sender(String id, Grant grant, Optional<InetAddress> address, CredentialRef credential) {
-        /** Without a credential. */
-        public Sender(String id, Grant grant, Optional<InetAddress> address) {
-            this(id, grant, address, CredentialRef.NONE);
-        }
-
         MemberFacts facts() {
             return new MemberFacts(grant.claims(), address, credential);
         }

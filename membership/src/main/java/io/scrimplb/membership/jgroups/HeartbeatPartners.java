@@ -21,18 +21,6 @@ final class HeartbeatPartners {
     private HeartbeatPartners() {}
 
     /**
-     * The heads to which a member sends heartbeats. Includes suspected ones, so that they can be heard again.
-     *
-     * @param members in the order of the view
-     * @return without the member itself
-     */
-    static List<Address> heads(Address self, Collection<Address> members, Predicate<Address> suspected) {
-        List<Address> heads = allHeads(members, suspected);
-        heads.remove(self);
-        return heads;
-    }
-
-    /**
      * The members whose heartbeats a member expects: everybody for a head, and the heads for others.
      *
      * @return without the member itself
@@ -47,7 +35,12 @@ final class HeartbeatPartners {
         return others;
     }
 
-    private static List<Address> allHeads(Collection<Address> members, Predicate<Address> suspected) {
+    /**
+     * The heads, including suspected ones, so that they can be heard again.
+     *
+     * @param members in the order of the view
+     */
+    static List<Address> allHeads(Collection<Address> members, Predicate<Address> suspected) {
         List<Address> heads = new ArrayList<>();
         boolean covered = false;
         for (Address member : members) {

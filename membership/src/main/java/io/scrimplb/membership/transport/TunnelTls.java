@@ -32,7 +32,7 @@ final class TunnelTls {
 
     static SSLEngine server(Credentials credentials) throws SSLException {
         Credentials.EngineParts parts = credentials.engineParts();
-        return engine(SslContextBuilder.forServer(parts.keys()).clientAuth(ClientAuth.REQUIRE), parts, true);
+        return engine(SslContextBuilder.forServer(parts.keys()).clientAuth(ClientAuth.REQUIRE), parts);
     }
 
     /**
@@ -44,9 +44,7 @@ final class TunnelTls {
             throws SSLException {
         Credentials.EngineParts parts = credentials.engineParts();
         SSLEngine engine = engine(
-                SslContextBuilder.forClient().keyManager(parts.keys()).endpointIdentificationAlgorithm(null),
-                parts,
-                true);
+                SslContextBuilder.forClient().keyManager(parts.keys()).endpointIdentificationAlgorithm(null), parts);
         SSLParameters parameters = engine.getSSLParameters();
         parameters.setServerNames(List.of(parts.serverName()));
         engine.setSSLParameters(parameters);
@@ -55,10 +53,8 @@ final class TunnelTls {
     }
 
     /** With a context of its own, so that nothing can be resumed and every handshake verifies certificates. */
-    private static SSLEngine engine(SslContextBuilder side, Credentials.EngineParts parts, boolean nativeTls)
-            throws SSLException {
-        SslContext context = side.sslProvider(
-                        nativeTls && OpenSsl.isAvailable() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK)
+    private static SSLEngine engine(SslContextBuilder side, Credentials.EngineParts parts) throws SSLException {
+        SslContext context = side.sslProvider(OpenSsl.isAvailable() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK)
                 .trustManager(parts.trust())
                 .protocols("TLSv1.3")
                 .applicationProtocolConfig(new ApplicationProtocolConfig(

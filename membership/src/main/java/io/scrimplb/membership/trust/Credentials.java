@@ -91,8 +91,8 @@ public final class Credentials {
     private static State stateOf(
             PublicKey key, List<ClusterSecret> accepted, List<ClusterSecret> retired, String credential) {
         var all = Optional.of(new GrantExtension(GrantExtension.Kind.MEMBER, Grant.FULL, credential));
-        Function<ClusterSecret, Identity> identity = secret -> new Identity(
-                secret.authority(), Grant.FULL, List.of(signer(secret).issue(key, all)));
+        Function<ClusterSecret, Identity> identity = secret ->
+                new Identity(secret.authority(), List.of(signer(secret).issue(key, all)));
         return new State(
                 accepted.stream().map(identity).toList(),
                 retired.stream().map(identity).toList(),
@@ -106,7 +106,7 @@ public final class Credentials {
 
     private static State stateOf(PublicKey key, JoinToken token) {
         List<X509Certificate> chain = List.of(token.signer().issue(key, Optional.empty()), token.certificate());
-        return new State(List.of(new Identity(token.authority(), token.grant(), chain)), List.of(), Map.of());
+        return new State(List.of(new Identity(token.authority(), chain)), List.of(), Map.of());
     }
 
     /** Changes to a new secret, and no longer accepts any other. The member keeps its id and its connections. */
@@ -295,7 +295,7 @@ public final class Credentials {
         if (!proof.memberId().equals(memberId)) {
             throw new TrustException(Reason.MALFORMED, "the certificate that it sent is for another member");
         }
-        var identity = new Identity(state.own().get(0).authority(), proof.grant(), List.of(read(certificate)));
+        var identity = new Identity(state.own().get(0).authority(), List.of(read(certificate)));
         state = new State(List.of(identity), List.of(), Map.of());
     }
 

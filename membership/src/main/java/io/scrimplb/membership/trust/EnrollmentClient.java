@@ -31,7 +31,7 @@ public final class EnrollmentClient {
     private final String id;
 
     EnrollmentClient(PrivateKey key, X509Certificate certificate, List<ClusterAuthority> trusted) {
-        this.keys = new IdentityChooser(key, List.of(new Identity(trusted.get(0), Grant.FULL, List.of(certificate))));
+        this.keys = new IdentityChooser(key, List.of(new Identity(trusted.get(0), List.of(certificate))));
         this.verifier = new ChainVerifier(trusted);
         this.id = ChainVerifier.keyId(certificate.getPublicKey());
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.MembershipSpec;
+import io.scrimplb.membership.TestHeap;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -14,7 +14,7 @@ class AnnouncementBudgetTest {
     private static final Announcement SMALL = announcement(10, 10);
     private static final Announcement LARGE = announcement(100, 100);
 
-    private final AnnouncementBudget room = new AnnouncementBudget(MembershipSpec.DEFAULT_APPLICATION_HEAP_BYTES);
+    private final AnnouncementBudget room = new AnnouncementBudget(TestHeap.APPLICATION_BYTES);
 
     @Test
     void tenApplicationsWithTenDomainsEachAlwaysFit() {

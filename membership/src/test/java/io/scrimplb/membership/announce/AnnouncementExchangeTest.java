@@ -6,12 +6,13 @@ import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipEvents;
-import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.announce.AnnouncementExchange.Sender;
 import io.scrimplb.membership.trust.Grant;
 import io.scrimplb.membership.wire.DecodedMessage;
@@ -365,12 +366,7 @@ class AnnouncementExchangeTest {
             }
         };
         AnnouncementExchange exchange = new AnnouncementExchange(
-                self,
-                false,
-                events,
-                (to, message) -> sent.add(message),
-                new Random(7),
-                MembershipSpec.DEFAULT_APPLICATION_HEAP_BYTES);
+                self, false, events, (to, message) -> sent.add(message), new Random(7), TestHeap.APPLICATION_BYTES);
         exchange.viewChanged(new ClusterView(self, List.of(members), Set.of()), false, 0);
         sent.clear();
         return exchange;
@@ -390,7 +386,7 @@ class AnnouncementExchangeTest {
     }
 
     private static Sender from(Member member, Grant grant, String address) {
-        return new Sender(member.id(), grant, Optional.of(address(address)));
+        return new Sender(member.id(), grant, Optional.of(address(address)), CredentialRef.NONE);
     }
 
     private static InetAddress address(String text) {

@@ -6,9 +6,9 @@ import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
-import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.announce.BackendTable.Known;
 import io.scrimplb.membership.wire.WireMessage;
 import java.net.InetSocketAddress;
@@ -23,7 +23,7 @@ class BackendTableTest {
     private static final Member WEB = member("web", Role.BACKEND);
     private static final Member LB = member("lb", Role.LOAD_BALANCER);
     private static final MemberFacts SECRET = facts(Claims.UNLIMITED);
-    private final BackendTable table = new BackendTable(new Random(7), MembershipSpec.DEFAULT_APPLICATION_HEAP_BYTES);
+    private final BackendTable table = new BackendTable(new Random(7), TestHeap.APPLICATION_BYTES);
 
     @Test
     void newBackendIsAskedWithGrowingPausesUntilItAnswers() {

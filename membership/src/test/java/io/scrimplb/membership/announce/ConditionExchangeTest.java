@@ -7,6 +7,7 @@ import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.DrainRequest;
 import io.scrimplb.membership.HoldMode;
@@ -14,8 +15,8 @@ import io.scrimplb.membership.HostLoad;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipEvents;
-import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.announce.AnnouncementExchange.Sender;
 import io.scrimplb.membership.trust.Grant;
 import io.scrimplb.membership.wire.DecodedMessage;
@@ -127,7 +128,7 @@ class ConditionExchangeTest {
 
         balancer.condition(DRAINING, 0);
         balancer.runDue(0);
-        balancer.progress(LB.id(), new DrainProgress(1, Map.of("blog", 1), Set.of()));
+        balancer.progress(LB.id(), new DrainProgress(1, Map.of("blog", 1), Set.of(), List.of(), Map.of()));
 
         assertThat(told).containsExactly("lb [blog]", "lb {blog=1}");
         assertThat(sent).hasSize(1);
@@ -137,7 +138,7 @@ class ConditionExchangeTest {
     void conditionOfApplicationsThatWereNotAnnouncedIsNotKept() {
         AnnouncementExchange balancer = in(LB, LB, WEB);
         BackendCondition wide = new BackendCondition(
-                Optional.of(new DrainRequest(1, false, Set.of("blog", "other1", "other2"))),
+                Optional.of(new DrainRequest(1, false, Set.of("blog", "other1", "other2"), Map.of())),
                 Set.of("other3", "other4"),
                 Optional.empty());
 
@@ -190,7 +191,8 @@ class ConditionExchangeTest {
 
     @Test
     void answerIsAcceptedFromLoadBalancersOnly() {
-        byte[] answer = codec.encode(new WireMessage.Progress(new DrainProgress(1, Map.of("blog", 1), Set.of())));
+        byte[] answer = codec.encode(
+                new WireMessage.Progress(new DrainProgress(1, Map.of("blog", 1), Set.of(), List.of(), Map.of())));
         AnnouncementExchange backend = in(WEB, LB, WEB, WEB2);
 
         backend.received(from(LB, Grant.FULL), answer, 0);
@@ -204,10 +206,10 @@ class ConditionExchangeTest {
     void answerGoesToItsBackendOnly() {
         AnnouncementExchange balancer = in(LB, LB, OTHER, WEB);
 
-        balancer.progress("nobody", new DrainProgress(1, Map.of(), Set.of()));
+        balancer.progress("nobody", new DrainProgress(1, Map.of(), Set.of(), List.of(), Map.of()));
         assertThat(receivers).isEmpty();
 
-        balancer.progress(WEB.id(), new DrainProgress(1, Map.of(), Set.of()));
+        balancer.progress(WEB.id(), new DrainProgress(1, Map.of(), Set.of(), List.of(), Map.of()));
         assertThat(receivers).containsExactly("web");
     }
 
@@ -242,12 +244,7 @@ class ConditionExchangeTest {
             }
         };
         AnnouncementExchange exchange = new AnnouncementExchange(
-                self,
-                false,
-                events,
-                (to, message) -> record(to, message),
-                new Random(7),
-                MembershipSpec.DEFAULT_APPLICATION_HEAP_BYTES);
+                self, false, events, (to, message) -> record(to, message), new Random(7), TestHeap.APPLICATION_BYTES);
         exchange.viewChanged(view(self, members), false, 0);
         sent.clear();
         receivers.clear();
@@ -280,7 +277,7 @@ class ConditionExchangeTest {
 
     private static BackendCondition draining(String application) {
         return new BackendCondition(
-                Optional.of(new DrainRequest(1, false, Set.of(application))), Set.of(), Optional.empty());
+                Optional.of(new DrainRequest(1, false, Set.of(application), Map.of())), Set.of(), Optional.empty());
     }
 
     private static BackendCondition busy(double cpu) {
@@ -292,7 +289,7 @@ class ConditionExchangeTest {
     }
 
     private static Sender from(Member member, Grant grant) {
-        return new Sender(member.id(), grant, Optional.empty());
+        return new Sender(member.id(), grant, Optional.empty(), CredentialRef.NONE);
     }
 
     private static Member member(int number, String name, Role role) {

@@ -6,12 +6,13 @@ import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MembershipEvents;
-import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.membership.trust.Grant;
 import io.scrimplb.membership.wire.DecodedMessage;
@@ -103,13 +104,13 @@ class InquiryExchangeTest {
                 listener,
                 (to, bytes) -> sent.add(((DecodedMessage.Understood) codec.decode(bytes, 0, bytes.length)).message()),
                 new Random(1),
-                MembershipSpec.DEFAULT_APPLICATION_HEAP_BYTES);
+                TestHeap.APPLICATION_BYTES);
         exchange.viewChanged(new ClusterView(self, List.of(LB, OTHER, WEB), Set.of()), false, 0);
         return exchange;
     }
 
     private static AnnouncementExchange.Sender from(Member member, Grant grant) {
-        return new AnnouncementExchange.Sender(member.id(), grant, Optional.empty());
+        return new AnnouncementExchange.Sender(member.id(), grant, Optional.empty(), CredentialRef.NONE);
     }
 
     private static Application blog(String name) {

@@ -9,6 +9,7 @@ import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.jgroups.JGroupsMembership;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
@@ -92,7 +93,15 @@ final class MemberHost {
         Role role = Role.valueOf(order[1]);
         String name = order[2];
         MembershipSpec spec = new MembershipSpec(
-                CLUSTER, role, name, InetAddress.getByName(order[3]), Integer.parseInt(order[4]), 0, null, 0);
+                CLUSTER,
+                role,
+                name,
+                InetAddress.getByName(order[3]),
+                Integer.parseInt(order[4]),
+                0,
+                null,
+                0,
+                TestHeap.APPLICATION_BYTES);
         List<Seed> seeds =
                 Arrays.stream(order[5].split(",")).map(s -> Seed.parse(s, 0)).toList();
         Credentials credentials = secret.isEmpty() ? null : Credentials.of(ClusterSecret.parse(secret, false), null);

@@ -9,6 +9,7 @@ import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.MembershipException;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.transport.Crash;
 import io.scrimplb.membership.transport.ProtocolVersions;
 import io.scrimplb.membership.trust.Credentials;
@@ -109,7 +110,7 @@ abstract class ClusterTest {
     }
 
     static MembershipSpec spec(String cluster, Role role, String name, InetAddress bind, int port, int range) {
-        return new MembershipSpec(cluster, role, name, bind, port, range, null, 0);
+        return new MembershipSpec(cluster, role, name, bind, port, range, null, 0, TestHeap.APPLICATION_BYTES);
     }
 
     static Announcement announcement(long revision, String... applications) {
@@ -154,7 +155,7 @@ abstract class ClusterTest {
     static void announceAfterAllAnswers(Node loadBalancer, Node backend, Announcement announcement) {
         await().until(() -> loadBalancer.told().announced.containsKey(backend.id()));
         // It asks no more now, and messages keep their order.
-        loadBalancer.membership().progress(backend.id(), new DrainProgress(1, Map.of(), Set.of()));
+        loadBalancer.membership().progress(backend.id(), new DrainProgress(1, Map.of(), Set.of(), List.of(), Map.of()));
         await().until(() -> backend.told().progress.containsKey(loadBalancer.id()));
         backend.membership().announce(announcement);
         awaitAnnounced(loadBalancer, backend, announcement);

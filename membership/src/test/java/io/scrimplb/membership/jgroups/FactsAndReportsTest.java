@@ -13,6 +13,7 @@ import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
@@ -53,7 +54,8 @@ class FactsAndReportsTest extends ClusterTest {
         InetAddress loopback = InetAddress.getLoopbackAddress();
 
         Node liar = start(
-                new MembershipSpec("test", Role.BACKEND, "liar", loopback, 0, 0, lie, 0), secured ? token() : null);
+                new MembershipSpec("test", Role.BACKEND, "liar", loopback, 0, 0, lie, 0, TestHeap.APPLICATION_BYTES),
+                secured ? token() : null);
         liar.membership().announce(announcement(1, "blog"));
         awaitAnnounced(lb, liar, announcement(1, "blog"));
 
@@ -94,7 +96,7 @@ class FactsAndReportsTest extends ClusterTest {
         Node web = start(spec(Role.BACKEND, "web"), token());
         awaitMembers(3, first, second, web);
         BackendCondition draining = new BackendCondition(
-                Optional.of(new DrainRequest(7, false, Set.of("blog"))),
+                Optional.of(new DrainRequest(7, false, Set.of("blog"), Map.of())),
                 Set.of("shop"),
                 Optional.of(new HostLoad(0.5, 2, 1_000, 4_000)));
 
@@ -102,7 +104,7 @@ class FactsAndReportsTest extends ClusterTest {
         web.membership().condition(draining);
         for (Node lb : List.of(first, second)) {
             await().untilAsserted(() -> assertThat(lb.told().conditions).containsEntry(web.id(), draining));
-            DrainProgress progress = new DrainProgress(7, Map.of("blog", 3), Set.of());
+            DrainProgress progress = new DrainProgress(7, Map.of("blog", 3), Set.of(), List.of(), Map.of());
             lb.membership().progress(web.id(), progress);
             await().untilAsserted(() -> assertThat(web.told().progress).containsEntry(lb.id(), progress));
         }

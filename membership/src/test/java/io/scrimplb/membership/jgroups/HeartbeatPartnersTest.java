@@ -70,7 +70,9 @@ class HeartbeatPartnersTest {
     }
 
     private List<Address> heads(Address self, Address... suspected) {
-        return HeartbeatPartners.heads(self, all, Set.of(suspected)::contains);
+        return HeartbeatPartners.allHeads(all, Set.of(suspected)::contains).stream()
+                .filter(head -> !head.equals(self))
+                .toList();
     }
 
     private List<Address> watched(Address self, Address... suspected) {

@@ -8,8 +8,8 @@ import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipEvents;
-import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.transport.MemberAddress;
 import io.scrimplb.membership.transport.RemoteMember;
 import io.scrimplb.membership.trust.Grant;
@@ -64,7 +64,7 @@ final class MembershipDispatcherTest {
                         false,
                         NOBODY,
                         view -> {},
-                        MembershipSpec.DEFAULT_APPLICATION_HEAP_BYTES)) {
+                        TestHeap.APPLICATION_BYTES)) {
             dispatcher.attach(channel, address -> false, any -> peer);
             for (int i = 0; i < 10; i++) {
                 dispatcher.receive(new TooHeavy().setSrc(sender));

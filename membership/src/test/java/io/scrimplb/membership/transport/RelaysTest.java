@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTimeout;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.transport.RelayFrame.Type;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
@@ -315,8 +316,16 @@ class RelaysTest {
     }
 
     private MemberNetwork loadBalancer() throws Exception {
-        MembershipSpec spec =
-                new MembershipSpec("test", Role.LOAD_BALANCER, "lb", InetAddress.getLoopbackAddress(), 0, 0, null, 0);
+        MembershipSpec spec = new MembershipSpec(
+                "test",
+                Role.LOAD_BALANCER,
+                "lb",
+                InetAddress.getLoopbackAddress(),
+                0,
+                0,
+                null,
+                0,
+                TestHeap.APPLICATION_BYTES);
         MemberNetwork network = MemberNetwork.open(spec, Credentials.of(secret, null), ProtocolVersions.OWN);
         opened.add(network);
         network.attach(new Recorder());

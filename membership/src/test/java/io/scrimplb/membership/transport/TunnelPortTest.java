@@ -16,6 +16,7 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
@@ -49,7 +50,8 @@ final class TunnelPortTest {
     }
 
     private MemberNetwork member(Role role, Credentials credentials) throws Exception {
-        MembershipSpec spec = new MembershipSpec("test", role, "one", InetAddress.getLoopbackAddress(), 0, 0, null, 0);
+        MembershipSpec spec = new MembershipSpec(
+                "test", role, "one", InetAddress.getLoopbackAddress(), 0, 0, null, 0, TestHeap.APPLICATION_BYTES);
         MemberNetwork network = MemberNetwork.open(spec, credentials, ProtocolVersions.OWN);
         networks.add(network);
         return network;

@@ -6,15 +6,16 @@ import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.DrainRequest;
 import io.scrimplb.membership.HostLoad;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipEvents;
-import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.announce.AnnouncementExchange;
 import io.scrimplb.membership.announce.AnnouncementExchange.Sender;
 import io.scrimplb.membership.trust.Grant;
@@ -86,10 +87,10 @@ public final class WireFuzz {
                 new WireMessage.Condition(
                         3,
                         new BackendCondition(
-                                Optional.of(new DrainRequest(7, true, Set.of("blog"))),
+                                Optional.of(new DrainRequest(7, true, Set.of("blog"), Map.of())),
                                 Set.of("shop"),
                                 Optional.of(new HostLoad(0.25, 4, 1L << 31, 1L << 33)))),
-                new WireMessage.Progress(new DrainProgress(3, Map.of("blog", 2), Set.of("blog"))),
+                new WireMessage.Progress(new DrainProgress(3, Map.of("blog", 2), Set.of("blog"), List.of(), Map.of())),
                 new WireMessage.PeerMessage("acme", "{}"))) {
             seeds.add(CODEC.encode(message));
         }
@@ -108,19 +109,14 @@ public final class WireFuzz {
         }
         for (Member self : List.of(LB, WEB)) {
             AnnouncementExchange exchange = new AnnouncementExchange(
-                    self,
-                    false,
-                    new Checks(),
-                    (to, message) -> {},
-                    new Random(7),
-                    MembershipSpec.DEFAULT_APPLICATION_HEAP_BYTES);
+                    self, false, new Checks(), (to, message) -> {}, new Random(7), TestHeap.APPLICATION_BYTES);
             exchange.viewChanged(new ClusterView(self, List.of(LB, OTHER, WEB, WEB2), Set.of()), false, 0);
             if (self.role() == Role.BACKEND) {
                 exchange.condition(new BackendCondition(Optional.empty(), Set.of(), Optional.empty()), 0);
                 exchange.runDue(0);
             }
-            exchange.received(new Sender(OTHER.id(), Grant.FULL, SEEN), input, 1);
-            exchange.received(new Sender(WEB2.id(), TOKEN, SEEN), input, 2);
+            exchange.received(new Sender(OTHER.id(), Grant.FULL, SEEN, CredentialRef.NONE), input, 1);
+            exchange.received(new Sender(WEB2.id(), TOKEN, SEEN, CredentialRef.NONE), input, 2);
             exchange.runDue(10_000);
         }
     }

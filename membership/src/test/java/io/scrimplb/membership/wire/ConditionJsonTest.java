@@ -31,7 +31,7 @@ class ConditionJsonTest {
                 new WireMessage.Condition(
                         Long.MAX_VALUE,
                         new BackendCondition(
-                                Optional.of(new DrainRequest(7, true, Set.of("a", "b"))),
+                                Optional.of(new DrainRequest(7, true, Set.of("a", "b"), Map.of())),
                                 Set.of("b", "c.d_e-f"),
                                 Optional.of(load))),
                 new WireMessage.Condition(
@@ -53,8 +53,9 @@ class ConditionJsonTest {
                                         List.of(new ApplicationUsage.OfEndpoint(
                                                 "3000", ApplicationUsage.EndpointRole.WITHDRAWN, true, 3, 4)),
                                         Map.of("", ApplicationUsage.VersionState.REPLACED))))),
-                new WireMessage.Progress(new DrainProgress(1, Map.of(), Set.of())),
-                new WireMessage.Progress(new DrainProgress(7, Map.of("a", 1, "b", Integer.MAX_VALUE), Set.of("b"))));
+                new WireMessage.Progress(new DrainProgress(1, Map.of(), Set.of(), List.of(), Map.of())),
+                new WireMessage.Progress(new DrainProgress(
+                        7, Map.of("a", 1, "b", Integer.MAX_VALUE), Set.of("b"), List.of(), Map.of())));
     }
 
     @ParameterizedTest
@@ -89,7 +90,7 @@ class ConditionJsonTest {
         byte[] bytes = codec.encode(new WireMessage.Condition(
                 Long.MAX_VALUE,
                 new BackendCondition(
-                        Optional.of(new DrainRequest(7, true, names)),
+                        Optional.of(new DrainRequest(7, true, names, Map.of())),
                         names,
                         Optional.of(new HostLoad(0.1, 1, 1, 1)))));
 

@@ -77,7 +77,9 @@ class WireCodecTest {
                 new WireMessage.Progress(new DrainProgress(
                         1,
                         Map.of(Application.identity("a".repeat(64), "b".repeat(NamedEndpoint.MAX_NAME_CHARS)), 2),
-                        Set.of())),
+                        Set.of(),
+                        List.of(),
+                        Map.of())),
                 new WireMessage.Announce(announcement),
                 new WireMessage.Announce(new Announcement(4, null, List.of(sparse), true, TunnelMode.ON)),
                 new WireMessage.RelayedAnnouncement(

@@ -21,21 +21,12 @@ public final class Endpoint {
     private final @Nullable ChildSpec child;
     private final Optional<LocalContent> content;
 
-    /** An endpoint without a version. */
-    public Endpoint(EndpointKey key, int weight, EndpointState state) {
-        this(key, weight, state, "");
-    }
-
-    public Endpoint(EndpointKey key, int weight, EndpointState state, String version) {
-        this(key, weight, state, version, null);
-    }
-
-    /** @param child what is behind it if it is another load balancer; null for an application */
-    public Endpoint(EndpointKey key, int weight, EndpointState state, String version, @Nullable ChildSpec child) {
-        this(key, weight, state, version, child, "", Optional.empty());
-    }
-
-    /** @param name by which its member tells it from its other endpoints of the upstream; may be empty */
+    /**
+     * @param version of the application there; empty if it has none
+     * @param child what is behind it if it is another load balancer; null for an application
+     * @param name by which its member tells it from its other endpoints of the upstream; may be empty
+     * @param content the directory or Unix socket behind it; empty for an application that listens on the port itself
+     */
     public Endpoint(
             EndpointKey key,
             int weight,
@@ -64,11 +55,6 @@ public final class Endpoint {
 
     public InetSocketAddress address() {
         return key.address();
-    }
-
-    /** The directory or Unix socket behind it; empty for an application that listens on the port itself. */
-    public Optional<LocalContent> content() {
-        return content;
     }
 
     /**

@@ -79,14 +79,14 @@ final class HpackWriter implements ResponseFields.Sink {
         // A length takes at most five bytes.
         reserve(nameEnd - nameStart + valueEnd - valueStart + 12);
         int index = StaticNames.index(from, nameStart, nameEnd);
-        integer(0, FOUR_BITS, index);
+        integer(FOUR_BITS, index);
         if (index == 0) {
-            integer(0, SEVEN_BITS, nameEnd - nameStart);
+            integer(SEVEN_BITS, nameEnd - nameStart);
             for (int i = nameStart; i < nameEnd; i++) {
                 bytes[length++] = Ascii.lower(from[i]);
             }
         }
-        integer(0, SEVEN_BITS, valueEnd - valueStart);
+        integer(SEVEN_BITS, valueEnd - valueStart);
         System.arraycopy(from, valueStart, bytes, length, valueEnd - valueStart);
         length += valueEnd - valueStart;
     }
@@ -151,8 +151,8 @@ final class HpackWriter implements ResponseFields.Sink {
     void field(int staticName, byte[] from, int valueStart, int valueEnd) {
         int size = valueEnd - valueStart;
         reserve(size + 12);
-        integer(0, FOUR_BITS, staticName);
-        integer(0, SEVEN_BITS, size);
+        integer(FOUR_BITS, staticName);
+        integer(SEVEN_BITS, size);
         System.arraycopy(from, valueStart, bytes, length, size);
         length += size;
     }
@@ -161,19 +161,19 @@ final class HpackWriter implements ResponseFields.Sink {
     void field(int staticName, long value) {
         byte[] digits = Long.toString(value).getBytes(US_ASCII);
         reserve(digits.length + 12);
-        integer(0, FOUR_BITS, staticName);
-        integer(0, SEVEN_BITS, digits.length);
+        integer(FOUR_BITS, staticName);
+        integer(SEVEN_BITS, digits.length);
         System.arraycopy(digits, 0, bytes, length, digits.length);
         length += digits.length;
     }
 
-    /** Writes an integer (RFC 7541, 5.1). */
-    private void integer(int flags, int mask, int value) {
+    /** Writes an integer (RFC 7541, 5.1). The bits in front of the prefix stay 0, which means no indexing and no Huffman code. */
+    private void integer(int mask, int value) {
         if (value < mask) {
-            bytes[length++] = (byte) (flags | value);
+            bytes[length++] = (byte) value;
             return;
         }
-        bytes[length++] = (byte) (flags | mask);
+        bytes[length++] = (byte) mask;
         int rest = value - mask;
         while (rest > SEVEN_BITS) {
             bytes[length++] = (byte) (INDEXED | rest & SEVEN_BITS);

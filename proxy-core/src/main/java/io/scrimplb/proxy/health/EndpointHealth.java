@@ -228,11 +228,6 @@ public final class EndpointHealth {
         return facts;
     }
 
-    /** Whether the cluster suspects that the member is gone. */
-    public boolean suspected() {
-        return suspected;
-    }
-
     /** Whether the member is about to leave. The endpoint may go on without it. */
     public boolean leaving() {
         return leaving;
@@ -249,11 +244,6 @@ public final class EndpointHealth {
     /** Whether the operator switched it off. */
     public boolean disabled() {
         return administered == AdminState.DISABLED;
-    }
-
-    /** Whether the endpoint answers the health checks of its member. */
-    public boolean ready() {
-        return ready;
     }
 
     /** Whether it is put aside after failures. */

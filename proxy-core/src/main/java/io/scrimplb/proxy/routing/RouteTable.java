@@ -62,15 +62,6 @@ public final class RouteTable {
      *
      * @param changes all routes of each changed host, by path prefix. Hosts are in lower case, as in a route. An empty map
      *     removes the host. Hosts with the same map object share one compiled form
-     */
-    public RouteTable with(Map<String, Map<String, Route>> changes) {
-        return with(changes, Map.of());
-    }
-
-    /**
-     * Copies this table with some changes.
-     *
-     * @param changes see {@link #with(Map)}
      * @param alike further hosts, each with a host of this table that has the same routes; they share one compiled form
      */
     public RouteTable with(Map<String, Map<String, Route>> changes, Map<String, String> alike) {

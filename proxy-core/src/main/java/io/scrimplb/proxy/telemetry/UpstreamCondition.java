@@ -25,11 +25,5 @@ public record UpstreamCondition(String application, int waiting, List<OfEndpoint
      * @param stopped whether the application there has stopped or is about to. Doubts and bad answers are not enough
      */
     public record OfEndpoint(
-            String member, String backend, int inFlight, Map<EndpointFact, Instant> facts, boolean stopped) {
-
-        /** An endpoint that has not stopped. */
-        public OfEndpoint(String member, String backend, int inFlight, Map<EndpointFact, Instant> facts) {
-            this(member, backend, inFlight, facts, false);
-        }
-    }
+            String member, String backend, int inFlight, Map<EndpointFact, Instant> facts, boolean stopped) {}
 }

@@ -51,11 +51,11 @@ final class EndpointTrust extends X509ExtendedTrustManager {
         try {
             judge.checkServerTrusted(chain, type, engine);
         } catch (CertificateException e) {
-            throw new CertificateException(reason(chain, type, engine, e), e);
+            throw new CertificateException(reason(chain, type, engine), e);
         }
     }
 
-    private String reason(X509Certificate[] chain, String type, SSLEngine engine, CertificateException failure) {
+    private String reason(X509Certificate[] chain, String type, SSLEngine engine) {
         try {
             judge.checkServerTrusted(chain, type);
         } catch (CertificateException e) {

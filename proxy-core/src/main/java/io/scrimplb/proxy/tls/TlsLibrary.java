@@ -2,6 +2,7 @@ package io.scrimplb.proxy.tls;
 
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslProvider;
+import io.scrimplb.proxy.transport.SocketApi;
 import java.util.List;
 import java.util.Locale;
 import org.slf4j.Logger;
@@ -36,19 +37,9 @@ public enum TlsLibrary {
             log.info("using {} for TLS", first);
             return first;
         }
-        log.warn("{} cannot be used: {}; using {} for TLS", first, reason(OpenSsl.unavailabilityCause()), JDK);
+        log.warn(
+                "{} cannot be used: {}; using {} for TLS", first, SocketApi.reason(OpenSsl.unavailabilityCause()), JDK);
         return JDK;
-    }
-
-    private static String reason(Throwable failure) {
-        Throwable innermost = failure;
-        while (innermost.getCause() != null && innermost.getCause() != innermost) {
-            innermost = innermost.getCause();
-        }
-        String message = innermost.getMessage();
-        return message == null
-                ? innermost.getClass().getSimpleName()
-                : message.lines().findFirst().orElse("");
     }
 
     /** Whether the native library is included for this kind of machine. */

@@ -275,11 +275,7 @@ public final class Dialer {
      * Prepares sockets to endpoints on a loop. A failed write does not close the channel: an endpoint that refuses a body has often sent
      * its response before it stopped reading. Netty disables Nagle's algorithm by default.
      */
-    Bootstrap sockets(Loop loop, Duration timeout) {
-        return sockets(loop, timeout, socket -> {});
-    }
-
-    private Bootstrap sockets(Loop loop, Duration timeout, Consumer<Channel> prepare) {
+    Bootstrap sockets(Loop loop, Duration timeout, Consumer<Channel> prepare) {
         ChannelFactory<Channel> channels = () -> {
             Channel socket = api.client();
             prepare.accept(socket);

@@ -8,6 +8,7 @@ import io.scrimplb.proxy.telemetry.EndpointCounters;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +51,7 @@ public class BalancerBenchmark {
                 state.attemptBegun();
             }
             EndpointKey key = new EndpointKey("app", new InetSocketAddress("127.0.0.1", 1000 + i), "m" + i);
-            all.add(new Endpoint(key, 100, state));
+            all.add(new Endpoint(key, 100, state, "", null, "", Optional.empty()));
         }
         BalancePolicy chosen = BalancePolicy.ALL.stream()
                 .filter(known -> known.name().equals(policy))

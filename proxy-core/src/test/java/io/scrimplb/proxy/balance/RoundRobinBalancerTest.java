@@ -9,6 +9,7 @@ import io.scrimplb.proxy.telemetry.EndpointCounters;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -19,7 +20,7 @@ final class RoundRobinBalancerTest {
         EndpointKey key = new EndpointKey("app", new InetSocketAddress("127.0.0.1", 1000 + number), "m" + number);
         EndpointState state = new EndpointState(new EndpointCounters("app", "b" + number, 1));
         state.health().member(suspected, false);
-        return new Endpoint(key, weight, state);
+        return new Endpoint(key, weight, state, "", null, "", Optional.empty());
     }
 
     private static int[] picks(List<Endpoint> endpoints, int count) {

@@ -28,9 +28,9 @@ class SplitBalancerTest {
 
     private final List<Endpoint> plain = TestEndpoints.equal(2);
     private final Endpoint old =
-            new Endpoint(plain.get(0).key(), 100, plain.get(0).state(), "old");
+            new Endpoint(plain.get(0).key(), 100, plain.get(0).state(), "old", null, "", Optional.empty());
     private final Endpoint next =
-            new Endpoint(plain.get(1).key(), 100, plain.get(1).state(), "new");
+            new Endpoint(plain.get(1).key(), 100, plain.get(1).state(), "new", null, "", Optional.empty());
     private final Pick pick = new Pick(1);
     private BalancePolicy policy = BalancePolicy.P2C;
 

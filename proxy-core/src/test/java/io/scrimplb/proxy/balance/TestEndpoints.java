@@ -8,6 +8,7 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 
 /** Endpoints without a server behind them. */
 final class TestEndpoints {
@@ -19,7 +20,8 @@ final class TestEndpoints {
         for (int i = 0; i < weights.length; i++) {
             InetSocketAddress address = new InetSocketAddress("10.0." + i / 256 + "." + i % 256, 8080);
             EndpointState state = new EndpointState(new EndpointCounters("app", "b" + i, 1));
-            endpoints.add(new Endpoint(new EndpointKey("app", address, "m" + i), weights[i], state));
+            endpoints.add(new Endpoint(
+                    new EndpointKey("app", address, "m" + i), weights[i], state, "", null, "", Optional.empty()));
         }
         return endpoints;
     }

@@ -26,10 +26,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** What members say about their endpoints takes effect without a new spec. */
 class MemberReportsTest {
     private static final RemainingWork NOTHING = new RemainingWork(Map.of(), Set.of());
-    private static final MemberReport DRAINING = new MemberReport(false, Set.of("app"), Set.of(), null);
-    private static final MemberReport LEAVING = new MemberReport(true, Set.of(), Set.of(), null);
-    private static final MemberReport NOT_READY = new MemberReport(false, Set.of(), Set.of("app"), null);
-    private static final MemberReport NORMAL = new MemberReport(false, Set.of(), Set.of(), null);
+    private static final MemberReport DRAINING = new MemberReport(false, Set.of("app"), Set.of(), null, Map.of());
+    private static final MemberReport LEAVING = new MemberReport(true, Set.of(), Set.of(), null, Map.of());
+    private static final MemberReport NOT_READY = new MemberReport(false, Set.of(), Set.of("app"), null, Map.of());
+    private static final MemberReport NORMAL = new MemberReport(false, Set.of(), Set.of(), null, Map.of());
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture().loops(2);
@@ -135,10 +135,10 @@ class MemberReportsTest {
         RawClient session = RawClient.connect(proxy.address("raw")).send("hello");
         assertThat(session.exactText(5)).isEqualTo("hello");
 
-        report(sockets.address(), new MemberReport(false, Set.of("other"), Set.of(), null));
+        report(sockets.address(), new MemberReport(false, Set.of("other"), Set.of(), null, Map.of()));
         assertThat(remaining(sockets.address())).as("goes on").isEqualTo(NOTHING);
         report(sockets.address(), DRAINING);
-        report(echo.address(), new MemberReport(false, Set.of("echo"), Set.of(), null));
+        report(echo.address(), new MemberReport(false, Set.of("echo"), Set.of(), null, Map.of()));
         assertThat(remaining(sockets.address()).inFlight()).isEqualTo(Map.of("app", 1));
         assertThat(remaining(echo.address()).inFlight()).isEqualTo(Map.of("echo", 1));
 

@@ -615,11 +615,11 @@ class ProtectedPathsTest {
     @Test
     void aRequestThatWaitsDoesNotReachAFallbackThatIsAddedMeanwhile() throws IOException {
         proxy.start(site(unless("paths=/assets"), files(endpoint, List.of())));
-        proxy.server().members().put("web", new MemberReport(false, Set.of("app"), Set.of(), null));
+        proxy.server().members().put("web", new MemberReport(false, Set.of("app"), Set.of(), null, Map.of()));
         RawClient client = waitingRequest("/assets/none");
 
         proxy.swap(site(unless("paths=/assets"), withFallback()));
-        proxy.server().members().put("web", new MemberReport(false, Set.of(), Set.of(), null));
+        proxy.server().members().put("web", new MemberReport(false, Set.of(), Set.of(), null, Map.of()));
 
         assertThat(client.response().status()).isEqualTo(503);
         assertThat(outcome("/assets/none")).isEqualTo("403");

@@ -37,6 +37,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -90,7 +91,14 @@ final class UpstreamPreviewTest {
 
     private static Endpoint endpoint(int port, int weight) {
         EndpointKey key = new EndpointKey("app", new InetSocketAddress("127.0.0.1", port), "m" + port);
-        return new Endpoint(key, weight, new EndpointState(new EndpointCounters("app", "b" + port, 1)));
+        return new Endpoint(
+                key,
+                weight,
+                new EndpointState(new EndpointCounters("app", "b" + port, 1)),
+                "",
+                null,
+                "",
+                Optional.empty());
     }
 
     private Upstream upstream(BalancePolicy policy, QueueSpec limits, Endpoint... endpoints) {

@@ -45,11 +45,13 @@ final class RouteTableTest {
     @Test
     void theExactHostWinsThenTheLongerWildcardThenTheDefault() {
         RouteTable table = Tables.empty()
-                .with(Map.of(
-                        "a.example.com", to("exact"),
-                        "*.example.com", to("wildcard"),
-                        "*.b.example.com", to("longer"),
-                        "*", to("default")));
+                .with(
+                        Map.of(
+                                "a.example.com", to("exact"),
+                                "*.example.com", to("wildcard"),
+                                "*.b.example.com", to("longer"),
+                                "*", to("default")),
+                        Map.of());
 
         assertThat(upstream(table, "A.Example.COM", "/")).isEqualTo("exact");
         assertThat(upstream(table, "x.example.com", "/")).isEqualTo("wildcard");
@@ -61,7 +63,7 @@ final class RouteTableTest {
 
     @Test
     void aHostThatBeginsWithADotIsNoWildcard() {
-        RouteTable table = Tables.empty().with(Map.of("*.example.com", to("wildcard")));
+        RouteTable table = Tables.empty().with(Map.of("*.example.com", to("wildcard")), Map.of());
 
         assertThat(upstream(table, ".example.com", "/")).isNull();
         assertThat(upstream(table, ".", "/")).isNull();
@@ -71,11 +73,13 @@ final class RouteTableTest {
     @Test
     void aHostWhosePathsDoNotMatchFallsThroughToTheNextThatDoes() {
         RouteTable table = Tables.empty()
-                .with(Map.of(
-                        "a.b.test", Map.of("/exact", Tables.route("exact")),
-                        "*.b.test", Map.of("/longer", Tables.route("longer")),
-                        "*.test", Map.of("/shorter", Tables.route("shorter")),
-                        "*", Map.of("/any", Tables.route("any"))));
+                .with(
+                        Map.of(
+                                "a.b.test", Map.of("/exact", Tables.route("exact")),
+                                "*.b.test", Map.of("/longer", Tables.route("longer")),
+                                "*.test", Map.of("/shorter", Tables.route("shorter")),
+                                "*", Map.of("/any", Tables.route("any"))),
+                        Map.of());
 
         for (String name : List.of("exact", "longer", "shorter", "any")) {
             assertThat(upstream(table, "a.b.test", "/" + name)).isEqualTo(name);
@@ -85,8 +89,8 @@ final class RouteTableTest {
 
     @Test
     void aChangedTableLeavesTheOneBeforeAsItWas() {
-        RouteTable before = Tables.empty().with(Map.of("a.test", to("a"), "b.test", to("b"), "*", to("any")));
-        RouteTable after = before.with(Map.of("a.test", to("other"), "b.test", Map.of(), "*", Map.of()));
+        RouteTable before = Tables.empty().with(Map.of("a.test", to("a"), "b.test", to("b"), "*", to("any")), Map.of());
+        RouteTable after = before.with(Map.of("a.test", to("other"), "b.test", Map.of(), "*", Map.of()), Map.of());
 
         assertThat(upstream(before, "a.test", "/")).isEqualTo("a");
         assertThat(upstream(before, "b.test", "/")).isEqualTo("b");

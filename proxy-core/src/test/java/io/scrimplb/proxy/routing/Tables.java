@@ -61,7 +61,7 @@ final class Tables {
                 byPrefix.put(path, routes.computeIfAbsent(spec.upstream(), Tables::route));
             }
         }
-        return empty().with(hosts);
+        return empty().with(hosts, Map.of());
     }
 
     /** This many applications under {@link #ONE_DOMAIN}, distinguished by {@link #path}. */
@@ -70,7 +70,7 @@ final class Tables {
         for (int i = 0; i < applications; i++) {
             paths.put(path(i), route(ManyApplications.name(i)));
         }
-        return empty().with(Map.of(new String(ONE_DOMAIN, US_ASCII), paths));
+        return empty().with(Map.of(new String(ONE_DOMAIN, US_ASCII), paths), Map.of());
     }
 
     static String path(int application) {

@@ -267,7 +267,7 @@ class ListeningSocketsTest {
         EventLoops loops = loops(api, 1);
         ListeningSockets sockets = bind(loops, ANY);
         Channel client = loops.dialer()
-                .sockets(loops.loops().get(0), PATIENCE)
+                .sockets(loops.loops().get(0), PATIENCE, socket -> {})
                 .handler(new ChannelInboundHandlerAdapter())
                 .connect(sockets.address())
                 .syncUninterruptibly()

@@ -66,7 +66,7 @@ class PatchedEpollTest {
             CompletableFuture<ChannelFuture> honest = new CompletableFuture<>();
             CompletableFuture<Boolean> connectedBeforeTimers = new CompletableFuture<>();
             Channel flooding = loops.dialer()
-                    .sockets(loop, PATIENCE)
+                    .sockets(loop, PATIENCE, socket -> {})
                     .handler(new ChannelInboundHandlerAdapter() {
                         @Override
                         public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -91,7 +91,7 @@ class PatchedEpollTest {
                     .submit(() -> {
                         send(stranger);
                         return honest.complete(loops.dialer()
-                                .sockets(loop, PATIENCE)
+                                .sockets(loop, PATIENCE, socket -> {})
                                 .handler(new ChannelInboundHandlerAdapter())
                                 .connect(endpoint.address()));
                     })
@@ -109,7 +109,7 @@ class PatchedEpollTest {
         for (int i = 0; i < 2; i++) {
             int other = 1 - i;
             pair[i] = loops.dialer()
-                    .sockets(loop, PATIENCE)
+                    .sockets(loop, PATIENCE, socket -> {})
                     .handler(new ChannelInboundHandlerAdapter() {
                         @Override
                         public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -160,7 +160,7 @@ class PatchedEpollTest {
         int descriptor = ((EpollSocketChannel) old).fd().intValue();
         old.close();
         ChannelFuture made = loops.dialer()
-                .sockets(loop, PATIENCE)
+                .sockets(loop, PATIENCE, socket -> {})
                 .handler(new ChannelInboundHandlerAdapter() {
                     @Override
                     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {

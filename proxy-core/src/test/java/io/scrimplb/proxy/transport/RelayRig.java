@@ -72,7 +72,7 @@ final class RelayRig implements AutoCloseable, ByteRelay.Events {
         public void channelActive(ChannelHandlerContext ctx) {
             Channel client = ctx.channel();
             ChannelFuture connecting = loops.dialer()
-                    .sockets(loop, PATIENCE)
+                    .sockets(loop, PATIENCE, socket -> {})
                     .option(ChannelOption.AUTO_READ, false)
                     .handler(new ChannelInboundHandlerAdapter())
                     .connect(endpoint);

@@ -28,6 +28,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +55,14 @@ final class AttemptTest {
 
     private static Endpoint endpoint(int port) {
         EndpointKey key = new EndpointKey("app", new InetSocketAddress("127.0.0.1", port), "m" + port);
-        return new Endpoint(key, 100, new EndpointState(new EndpointCounters("app", "b" + port, 1)));
+        return new Endpoint(
+                key,
+                100,
+                new EndpointState(new EndpointCounters("app", "b" + port, 1)),
+                "",
+                null,
+                "",
+                Optional.empty());
     }
 
     private static Upstream upstream(RequestQueue queue, Endpoint... endpoints) {

@@ -130,7 +130,7 @@ class HostileMemberIT {
     private Membership join(Credentials credentials) throws Exception {
         InetAddress here = InetAddress.getLoopbackAddress();
         Membership member = JGroupsMembership.start(
-                new MembershipSpec("scrimp", Role.BACKEND, "member", here, 0, 0, null, 0),
+                new MembershipSpec("scrimp", Role.BACKEND, "member", here, 0, 0, null, 0, 128L << 20),
                 credentials,
                 SeedProviders.create(
                         "file", Site.object().put("path", site.seedFile().toString())),

@@ -53,7 +53,7 @@ public final class MonitoringMetricSamples implements MetricSamples {
             facts.put(fact, Instant.EPOCH);
         }
         traffic.conditions.add(new UpstreamCondition(
-                "blog", 1, List.of(new UpstreamCondition.OfEndpoint("web-1", endpoint.backend(), 3, facts))));
+                "blog", 1, List.of(new UpstreamCondition.OfEndpoint("web-1", endpoint.backend(), 3, facts, false))));
         LoadBalancerMetrics.traffic(metrics, traffic, UnaryOperator.identity());
         CertificateStatus certificate = new CertificateStatus(
                 "chain.pem", CertificateSource.FILE, List.of(), Instant.EPOCH, Instant.now(), null, null);

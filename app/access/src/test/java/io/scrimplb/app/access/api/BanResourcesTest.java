@@ -96,7 +96,8 @@ class BanResourcesTest {
                         Optional.empty(),
                         body.getBytes(StandardCharsets.UTF_8),
                         InetAddress.getLoopbackAddress(),
-                        caller));
+                        caller,
+                        Map.of()));
     }
 
     private JsonNode list(Map<String, List<String>> query) throws IOException {

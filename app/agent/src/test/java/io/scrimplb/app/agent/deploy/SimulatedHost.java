@@ -123,7 +123,7 @@ final class SimulatedHost implements ApplicationHost, Service {
         });
         deploys.progressed(
                 new Member("lb1", "lb1", Role.LOAD_BALANCER, new InetSocketAddress(0)),
-                new DrainProgress(1, Map.of(), Set.of()));
+                new DrainProgress(1, Map.of(), Set.of(), List.of(), Map.of()));
     }
 
     private ApplicationUsage usage(Balancer balancer, String name) {

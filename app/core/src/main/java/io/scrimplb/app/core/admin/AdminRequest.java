@@ -27,19 +27,6 @@ public record AdminRequest(
         InetAddress client,
         Caller caller,
         Map<String, String> headers) {
-    /** Without headers. */
-    public AdminRequest(
-            String method,
-            String path,
-            Map<String, String> variables,
-            Map<String, List<String>> query,
-            Optional<String> ifMatch,
-            byte[] body,
-            InetAddress client,
-            Caller caller) {
-        this(method, path, variables, query, ifMatch, body, client, caller, Map.of());
-    }
-
     /** A variable of the path. */
     public String variable(String name) {
         String value = variables.get(name);

@@ -34,13 +34,9 @@ final class Authentication {
 
     /**
      * @param adminToken allows everything; null if reading needs no token
+     * @param withoutToken who a client is if there is no admin-token; {@link Caller#ANYBODY} to accept only tokens of the API
      * @param tokens for persons and programs
      */
-    Authentication(@Nullable String adminToken, ApiTokens tokens, FailedLoginLimiter wrong, InstantSource clock) {
-        this(adminToken, Caller.LOCAL, tokens, wrong, clock);
-    }
-
-    /** @param withoutToken who a client is if there is no admin-token; {@link Caller#ANYBODY} to accept only tokens of the API */
     Authentication(
             @Nullable String adminToken,
             Caller withoutToken,

@@ -33,17 +33,6 @@ public record Edit(
         patched = List.copyOf(patched);
     }
 
-    /** An edit of the whole document. */
-    public Edit(
-            DocumentKey key,
-            Optional<String> content,
-            Optional<String> expected,
-            Set<String> decides,
-            String author,
-            String comment) {
-        this(key, content, expected, decides, author, comment, List.of());
-    }
-
     /**
      * Checks what every store checks, and returns the content without white space.
      *

@@ -29,7 +29,7 @@ class AuthenticationTest {
     private final FailedLoginLimiter wrong = new FailedLoginLimiter(logLines::add, () -> time.toNanos());
 
     private Authentication authentication(@Nullable String adminToken, ApiTokenKey... keys) {
-        return new Authentication(adminToken, () -> List.of(keys), wrong, () -> NOW);
+        return new Authentication(adminToken, Caller.LOCAL, () -> List.of(keys), wrong, () -> NOW);
     }
 
     private static String token(Access access, Instant expires) {

@@ -131,7 +131,8 @@ final class ConfigResourcesTest {
                         ifMatch,
                         body.getBytes(StandardCharsets.UTF_8),
                         InetAddress.getLoopbackAddress(),
-                        new Caller("anna", Access.OPERATE, Claims.UNLIMITED)));
+                        new Caller("anna", Access.OPERATE, Claims.UNLIMITED),
+                        Map.of()));
     }
 
     private JsonNode json(Reply reply) throws IOException {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.store;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -8,16 +9,22 @@ public final class Edits {
     private Edits() {}
 
     public static Edit put(DocumentKey key, String content, String author, String comment) {
-        return new Edit(key, Optional.of(content), Optional.empty(), Set.of(), author, comment);
+        return new Edit(key, Optional.of(content), Optional.empty(), Set.of(), author, comment, List.of());
     }
 
     public static Edit delete(DocumentKey key, String author, String comment) {
-        return new Edit(key, Optional.empty(), Optional.empty(), Set.of(), author, comment);
+        return new Edit(key, Optional.empty(), Optional.empty(), Set.of(), author, comment, List.of());
     }
 
     /** The same edit, but only if this revision is still the current one. */
     public static Edit ifCurrent(Edit edit, String revision) {
         return new Edit(
-                edit.key(), edit.content(), Optional.of(revision), edit.decides(), edit.author(), edit.comment());
+                edit.key(),
+                edit.content(),
+                Optional.of(revision),
+                edit.decides(),
+                edit.author(),
+                edit.comment(),
+                List.of());
     }
 }

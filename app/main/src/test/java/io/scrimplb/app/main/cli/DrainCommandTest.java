@@ -128,7 +128,8 @@ class DrainCommandTest {
     void doesNotSayDrainedWhileALoadBalancerIsCutOff() {
         environment.put("SCRIMP_BACKEND_CONFIG_TIMEOUTS_DRAIN", "100ms");
         run();
-        tracker.progressed(LB, new DrainProgress(asked.orElseThrow().number(), Map.of(), Set.of(), List.of("lb2")));
+        tracker.progressed(
+                LB, new DrainProgress(asked.orElseThrow().number(), Map.of(), Set.of(), List.of("lb2"), Map.of()));
 
         assertThat(run("--wait")).isEqualTo(1);
         assertThat(err.toString()).contains("cannot confirm the drain", "lb2");
@@ -180,7 +181,8 @@ class DrainCommandTest {
     }
 
     private void answer(Map<String, Integer> inFlight) {
-        tracker.progressed(LB, new DrainProgress(asked.orElseThrow().number(), inFlight, Set.of()));
+        tracker.progressed(
+                LB, new DrainProgress(asked.orElseThrow().number(), inFlight, Set.of(), List.of(), Map.of()));
     }
 
     private int run(String... flags) {

@@ -37,11 +37,6 @@ public record LogQuery(
         filter = filter.toLowerCase(Locale.ROOT);
     }
 
-    /** Without filters, and with the clients. */
-    public LogQuery(String application, boolean errors, int limit, int withinSeconds) {
-        this(application, errors, limit, withinSeconds, 0, "", true);
-    }
-
     /** Whether a request has the status, and the filter finds it. */
     public boolean matches(SampledRequest request, @Nullable String label) {
         if (statusClass != 0 && request.status() / 100 != statusClass) {

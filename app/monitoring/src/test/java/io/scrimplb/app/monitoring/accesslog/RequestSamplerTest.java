@@ -92,7 +92,7 @@ final class RequestSamplerTest {
     }
 
     private List<String> log(boolean errors, int withinSeconds) {
-        return requests.log(new LogQuery("", errors, LogQuery.MAX_LIMIT, withinSeconds)).stream()
+        return requests.log(new LogQuery("", errors, LogQuery.MAX_LIMIT, withinSeconds, 0, "", true)).stream()
                 .map(request -> request.url().replaceAll(".*/", ""))
                 .toList();
     }
@@ -122,7 +122,7 @@ final class RequestSamplerTest {
         nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
         logs("busy", RequestSeverity.NONE, "/");
 
-        List<SampledRequest> log = requests.log(new LogQuery("", false, LogQuery.MAX_LIMIT, 0));
+        List<SampledRequest> log = requests.log(new LogQuery("", false, LogQuery.MAX_LIMIT, 0, 0, "", true));
         assertThat(log).hasSizeLessThan(RequestSampler.KEPT_ORDINARY);
         assertThat(log.size() + log.get(0).place().omitted()).isEqualTo(1_002);
         assertThat(log(false, 0)).endsWith("quiet");

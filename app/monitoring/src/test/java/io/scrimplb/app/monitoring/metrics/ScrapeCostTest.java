@@ -50,7 +50,7 @@ class ScrapeCostTest {
                     endpoint.ended(0, status, now);
                 }
                 traffic.endpoints.add(endpoint);
-                states.add(new UpstreamCondition.OfEndpoint("web-" + e, backend, 0, Map.of()));
+                states.add(new UpstreamCondition.OfEndpoint("web-" + e, backend, 0, Map.of(), false));
             }
             traffic.conditions.add(new UpstreamCondition(name, 0, states));
         }

@@ -215,7 +215,7 @@ final class FleetViewTest {
         fail("lb-b", 3_000);
         fail("lb-c", 2_000);
 
-        JsonNode log = read("lb-a", FleetPart.LOG, new LogQuery("blog", false, 2, 0).encode())
+        JsonNode log = read("lb-a", FleetPart.LOG, new LogQuery("blog", false, 2, 0, 0, "", true).encode())
                 .path("log");
 
         assertThat(log.findValuesAsText("load-balancer")).containsExactly("lb-b", "lb-c");
@@ -294,6 +294,7 @@ final class FleetViewTest {
         at.applications.replaceAll(application -> application.with(new UpstreamCondition(
                 application.name(),
                 0,
-                List.of(new UpstreamCondition.OfEndpoint("web-1", WEB1, 0, Map.of(EndpointFact.EJECTED, LONG_AGO))))));
+                List.of(new UpstreamCondition.OfEndpoint(
+                        "web-1", WEB1, 0, Map.of(EndpointFact.EJECTED, LONG_AGO), false)))));
     }
 }

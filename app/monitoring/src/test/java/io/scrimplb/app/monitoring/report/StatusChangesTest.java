@@ -49,7 +49,7 @@ final class StatusChangesTest {
                 for (EndpointFact fact : facts) {
                     against.put(fact, Instant.EPOCH);
                 }
-                conditions.add(new UpstreamCondition.OfEndpoint(member, ADDRESS, 0, against));
+                conditions.add(new UpstreamCondition.OfEndpoint(member, ADDRESS, 0, against, false));
             });
             applications.add(new ApplicationStatus("blog", "http", List.of(), endpoints, null)
                     .with(new UpstreamCondition("blog", 0, conditions)));

@@ -132,10 +132,6 @@ public final class Readiness implements MembershipEvents, Feature {
         leave();
     }
 
-    boolean isDraining() {
-        return draining;
-    }
-
     /** Why it is alone without announced applications, also after it has stopped waiting. Empty while it starts or drains. */
     Optional<String> whyIsolated() {
         return started && !draining ? isolation.get() : Optional.empty();

@@ -60,11 +60,6 @@ public final class ApplicationAddresses {
      * @param configured {@code advertise-address}
      * @param admin this backend's admin address, which asks for no token on loopback and so is never offered
      */
-    public ApplicationAddresses(Optional<InetAddress> configured, Supplier<Optional<InetSocketAddress>> admin) {
-        this(Role.BACKEND, configured, admin);
-    }
-
-    /** The same in any role. */
     public ApplicationAddresses(
             Role role, Optional<InetAddress> configured, Supplier<Optional<InetSocketAddress>> admin) {
         this.role = role;

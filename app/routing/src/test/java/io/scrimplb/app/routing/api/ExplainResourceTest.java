@@ -82,7 +82,8 @@ class ExplainResourceTest {
                             Optional.empty(),
                             new byte[0],
                             InetAddress.getLoopbackAddress(),
-                            new Caller("anna", Access.READ, Claims.UNLIMITED)));
+                            new Caller("anna", Access.READ, Claims.UNLIMITED),
+                            Map.of()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -55,7 +55,7 @@ class DrainTrackerTest {
 
         see(FIRST);
         assertThat(tracker.status().unreachable()).containsExactly("lb2");
-        tracker.progressed(FIRST, new DrainProgress(request().number(), Map.of(), Set.of(), List.of("lb2")));
+        tracker.progressed(FIRST, new DrainProgress(request().number(), Map.of(), Set.of(), List.of("lb2"), Map.of()));
         assertThat(tracker.status().unreachable()).containsExactly("lb2");
 
         answer(FIRST, Map.of());
@@ -70,7 +70,7 @@ class DrainTrackerTest {
         reports.undrain(Optional.of("blog"));
         reports.drain(Optional.of("blog"));
 
-        tracker.progressed(FIRST, new DrainProgress(earlier.number(), Map.of(), Set.of()));
+        tracker.progressed(FIRST, new DrainProgress(earlier.number(), Map.of(), Set.of(), List.of(), Map.of()));
 
         assertThat(tracker.status().unanswered()).containsExactly("lb1");
         assertThat(request().number()).isGreaterThan(earlier.number());
@@ -140,7 +140,8 @@ class DrainTrackerTest {
     }
 
     private void answer(Member loadBalancer, Map<String, Integer> inFlight) {
-        tracker.progressed(loadBalancer, new DrainProgress(request().number(), inFlight, Set.of()));
+        tracker.progressed(
+                loadBalancer, new DrainProgress(request().number(), inFlight, Set.of(), List.of(), Map.of()));
     }
 
     private void see(Member... loadBalancers) {

@@ -193,7 +193,7 @@ class MemberConditionsTest {
 
     private static BackendCondition draining(long number) {
         return new BackendCondition(
-                Optional.of(new DrainRequest(number, false, Set.of("db"))), Set.of(), Optional.empty());
+                Optional.of(new DrainRequest(number, false, Set.of("db"), Map.of())), Set.of(), Optional.empty());
     }
 
     private static Member member(String name, Role role) {

@@ -142,7 +142,7 @@ class RegistryQuotaTest {
                 .withPort(3000 + patch)
                 .withVersion("1.0." + patch)
                 .withWeight(1)
-                .withBranch(new Branch(List.of("child"), 1, 1, Branch.State.FIT));
+                .withBranch(new Branch(List.of("child"), 1, 1, Branch.State.FIT, null));
     }
 
     @Test

@@ -181,7 +181,8 @@ class RegistryVersionsTest {
                         one.member(),
                         one.address(),
                         0,
-                        one.version().equals("2.4.2") ? Map.of(EndpointFact.EJECTED, Instant.EPOCH) : Map.of()))
+                        one.version().equals("2.4.2") ? Map.of(EndpointFact.EJECTED, Instant.EPOCH) : Map.of(),
+                        false))
                 .toList();
 
         assertThat(status.with(new UpstreamCondition("catalog", 0, endpoints))

@@ -7,6 +7,7 @@ import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.NamedEndpoint;
+import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.tunnel.TunnelTarget;
 import io.scrimplb.seed.io.IpLiteral;
@@ -29,6 +30,7 @@ final class ApplicationAddressesTest {
 
     private static ApplicationAddresses announced(TunnelMode mode, @Nullable String configured, String own, int port) {
         ApplicationAddresses addresses = new ApplicationAddresses(
+                Role.BACKEND,
                 Optional.ofNullable(configured).flatMap(IpLiteral::parse),
                 () -> Optional.of(new InetSocketAddress("127.0.0.1", ADMIN)));
         addresses.announced(

@@ -460,7 +460,7 @@ final class SharedDocumentsTest {
                 .extracting(Revision::id)
                 .containsExactly(loser.id());
 
-        save(a, new Edit(BLOG, loser.content(), Optional.empty(), Set.of(loser.id()), "anna", ""));
+        save(a, new Edit(BLOG, loser.content(), Optional.empty(), Set.of(loser.id()), "anna", "", List.of()));
         cluster.run(1_000);
         assertThat(b.documents().table().current().documents().get(BLOG).conflicts())
                 .isEmpty();
