@@ -283,10 +283,7 @@ final class BackgroundTrials implements VersionProbes {
 
     /** The application's own health check, if it has one with a path. */
     private static HealthCheckSpec check(Upstream upstream) {
-        return upstream.health()
-                .check()
-                .filter(check -> check.path().isPresent())
-                .orElse(HOME_PAGE);
+        return upstream.commonCheck().filter(check -> check.path().isPresent()).orElse(HOME_PAGE);
     }
 
     private Duration timeout(Endpoint endpoint) {

@@ -38,9 +38,15 @@ import org.jspecify.annotations.Nullable;
  * compiled.
  */
 final class CompiledUpstreams {
-    private final CompiledUpstream.Shared shared;
-    private final Map<String, CompiledUpstream> compiled;
+    private final UpstreamCompiler compiler;
     private final Map<String, Upstream> byName;
+
+    /**
+     * The latest specs that equal the spec of their upstream but are other objects. The next list of specs most likely contains these very
+     * objects, which makes the comparison quick.
+     */
+    private final Map<String, UpstreamSpec> equalSpecs;
+
     private final Map<String, List<Endpoint>> byMember;
 
     /** The TLS contexts in use, by trusted authorities. */
@@ -51,16 +57,16 @@ final class CompiledUpstreams {
     private final List<Endpoint> removed;
 
     private CompiledUpstreams(
-            CompiledUpstream.Shared shared,
-            Map<String, CompiledUpstream> compiled,
+            UpstreamCompiler compiler,
             Map<String, Upstream> byName,
+            Map<String, UpstreamSpec> equalSpecs,
             Map<EndpointTlsSpec, EndpointTlsContexts> contexts,
             List<SpecProblem> problems,
             Set<String> changed,
             List<Endpoint> removed,
             @Nullable CompiledUpstreams before) {
-        this.shared = shared;
-        this.compiled = compiled;
+        this.compiler = compiler;
+        this.equalSpecs = equalSpecs;
         this.byName = Collections.unmodifiableMap(byName);
         this.contexts = contexts;
         this.problems = problems;
@@ -70,13 +76,14 @@ final class CompiledUpstreams {
     }
 
     static CompiledUpstreams none(int loops, TlsContextFactory tlsContexts, EndpointTokens tokens) {
-        CompiledUpstream.Shared shared = new CompiledUpstream.Shared(loops, tlsContexts, tokens, new ClientRates());
-        return new CompiledUpstreams(shared, Map.of(), Map.of(), Map.of(), List.of(), Set.of(), List.of(), null);
+        UpstreamCompiler compiler = new UpstreamCompiler(loops, tlsContexts, tokens, new ClientRates());
+        return new CompiledUpstreams(compiler, Map.of(), Map.of(), Map.of(), List.of(), Set.of(), List.of(), null);
     }
 
+    @SuppressWarnings("ReferenceEquality")
     CompiledUpstreams next(List<UpstreamSpec> wanted) {
-        Map<String, CompiledUpstream> next = new HashMap<>(wanted.size() * 2);
-        Map<String, Upstream> nextByName = new HashMap<>(wanted.size() * 2);
+        Map<String, Upstream> next = new HashMap<>(wanted.size() * 2);
+        Map<String, UpstreamSpec> nextEqualSpecs = new HashMap<>();
         Map<EndpointTlsSpec, EndpointTlsContexts> known = new HashMap<>(contexts);
         Map<EndpointTlsSpec, EndpointTlsContexts> used = new HashMap<>();
         List<SpecProblem> found = new ArrayList<>();
@@ -88,47 +95,48 @@ final class CompiledUpstreams {
             if (!SpecValidator.upstreamName(name, next.keySet(), found)) {
                 continue;
             }
-            CompiledUpstream before = compiled.get(name);
-            CompiledUpstream now;
-            if (before != null && Objects.equals(before.wanted(), spec)) {
-                now = before.of(spec);
+            Upstream before = byName.get(name);
+            Upstream now;
+            if (before != null && Objects.equals(equalSpecs.getOrDefault(name, before.spec()), spec)) {
+                now = before;
+                if (spec != before.spec()) {
+                    nextEqualSpecs.put(name, spec);
+                }
             } else {
-                now = CompiledUpstream.compile(spec, before, shared, known);
+                now = compiler.compile(spec, before, known);
                 different.add(name);
                 collectRemoved(before, now, gone);
             }
-            EndpointTls tls = now.upstream().tls();
+            EndpointTls tls = now.tls();
             if (tls != null) {
                 used.put(tls.contexts().trust(), tls.contexts());
             }
             kept += before == null ? 0 : 1;
             next.put(name, now);
-            nextByName.put(name, now.upstream());
             found.addAll(now.problems());
         }
-        if (kept < compiled.size()) {
-            compiled.forEach((name, before) -> {
+        if (kept < byName.size()) {
+            byName.forEach((name, before) -> {
                 if (!next.containsKey(name)) {
                     different.add(name);
                     collectRemoved(before, null, gone);
                 }
             });
         }
-        return new CompiledUpstreams(shared, next, nextByName, used, found, different, gone, this);
+        return new CompiledUpstreams(compiler, next, nextEqualSpecs, used, found, different, gone, this);
     }
 
-    private static void collectRemoved(
-            @Nullable CompiledUpstream before, @Nullable CompiledUpstream now, List<Endpoint> removed) {
+    private static void collectRemoved(@Nullable Upstream before, @Nullable Upstream now, List<Endpoint> removed) {
         if (before == null) {
             return;
         }
         Set<EndpointState> staying = Collections.newSetFromMap(new IdentityHashMap<>());
         if (now != null) {
-            for (Endpoint endpoint : now.upstream().endpoints()) {
+            for (Endpoint endpoint : now.endpoints()) {
                 staying.add(endpoint.state());
             }
         }
-        for (Endpoint endpoint : before.upstream().endpoints()) {
+        for (Endpoint endpoint : before.endpoints()) {
             if (!staying.contains(endpoint.state())) {
                 removed.add(endpoint);
             }
@@ -147,18 +155,18 @@ final class CompiledUpstreams {
     /** Returns the filters of an upstream, or null if it has none. */
     @Nullable
     FilterChain filters(String name) {
-        CompiledUpstream there = compiled.get(name);
+        Upstream there = byName.get(name);
         return there == null ? null : there.filters();
     }
 
     ClientRates rates() {
-        return shared.rates();
+        return compiler.rates();
     }
 
     /** Returns the rate limits of all upstreams. */
     List<RateLimit> rateLimits() {
         List<RateLimit> all = new ArrayList<>();
-        for (CompiledUpstream upstream : compiled.values()) {
+        for (Upstream upstream : byName.values()) {
             FilterChain filters = upstream.filters();
             if (filters != null) {
                 filters.forEachRateLimit(all::add);
@@ -177,12 +185,11 @@ final class CompiledUpstreams {
     /** The endpoints to check regularly. */
     List<CheckTarget> checked() {
         List<CheckTarget> targets = new ArrayList<>();
-        for (CompiledUpstream one : compiled.values()) {
-            Upstream upstream = one.upstream();
-            for (Endpoint endpoint : one.checks().isEmpty() ? List.<Endpoint>of() : upstream.endpoints()) {
-                HealthCheckSpec check = one.checks().get(endpoint.key());
+        for (Upstream upstream : byName.values()) {
+            for (Endpoint endpoint : upstream.checks().isEmpty() ? List.<Endpoint>of() : upstream.endpoints()) {
+                HealthCheckSpec check = upstream.checks().get(endpoint.key());
                 if (check != null && !endpoint.state().health().disabled()) {
-                    targets.add(new CheckTarget(endpoint, check, upstream, one.filters()));
+                    targets.add(new CheckTarget(endpoint, check, upstream, upstream.filters()));
                 }
             }
         }

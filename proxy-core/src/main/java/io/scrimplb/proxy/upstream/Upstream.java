@@ -2,15 +2,18 @@ package io.scrimplb.proxy.upstream;
 
 import io.scrimplb.proxy.balance.Balancer;
 import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.endpoint.EndpointKey;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.health.Hold;
 import io.scrimplb.proxy.health.RetryBudget;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ConnectionSpec;
-import io.scrimplb.proxy.spec.EndpointProtocol;
+import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
+import io.scrimplb.proxy.spec.SpecProblem;
+import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
@@ -19,75 +22,119 @@ import java.net.InetAddress;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One application in a snapshot: its endpoints, and how to choose and reach them. Immutable.
+ * One application in a snapshot: its spec, and what was compiled from the spec. Immutable, except for the {@link State} and the state of
+ * its endpoints.
  *
- * @param name the application's name
- * @param endpoints may be empty
- * @param policy how to choose among them
+ * @param endpoints the valid endpoints of the spec; may be empty
  * @param balancer the policy in compiled form
- * @param connection how to connect to the endpoints
  * @param tls null for clear text, and if TLS could not be set up
- * @param counters shared with the snapshots before and after
- * @param health how to notice endpoints that do not work
- * @param limits how many requests an endpoint gets at the same time, and which wait
- * @param queue the requests that wait; shared with the snapshots before and after
- * @param retries shared with the snapshots before and after
- * @param levelsBelow number of load balancers on the longest way to an application; 0 if no endpoint is a child
  * @param filters null for none
+ * @param commonCheck the health check of the spec, if it is valid. The unvalidated check in {@link #health} must not be sent
+ * @param checks the health check of each endpoint that has one
+ * @param levelsBelow number of load balancers on the longest way to an application; 0 if no endpoint is a child
  * @param substitutes the {@linkplain io.scrimplb.proxy.spec.LocalContent#substitutes substitutes} of all endpoints
+ * @param problems the parts of the spec that were left out
  */
 public record Upstream(
-        String name,
+        UpstreamSpec spec,
+        State state,
         List<Endpoint> endpoints,
-        BalancePolicy policy,
         Balancer balancer,
-        ConnectionSpec connection,
         @Nullable EndpointTls tls,
-        ApplicationCounters counters,
-        HealthSpec health,
-        QueueSpec limits,
-        RequestQueue queue,
-        RetryBudget retries,
-        int levelsBelow,
         @Nullable FilterChain filters,
-        List<String> substitutes) {
+        Optional<HealthCheckSpec> commonCheck,
+        Map<EndpointKey, HealthCheckSpec> checks,
+        int levelsBelow,
+        List<String> substitutes,
+        List<SpecProblem> problems) {
     /** For routes whose requests no application may get. */
-    public static final Upstream NOBODY = new Upstream(
-            RouteSpec.NOBODY,
+    public static final Upstream NOBODY = plain(
+            new UpstreamSpec(RouteSpec.NOBODY, BalancePolicy.P2C, List.of()),
+            State.create(RouteSpec.NOBODY, 1),
             List.of(),
-            BalancePolicy.P2C,
-            pick -> null,
-            ConnectionSpec.of(EndpointProtocol.HTTP),
-            null,
-            new ApplicationCounters(RouteSpec.NOBODY, 1),
-            HealthSpec.DEFAULT,
-            QueueSpec.DEFAULT,
-            new RequestQueue(),
-            new RetryBudget(),
-            0,
-            null,
-            List.of());
+            pick -> null);
+
+    /**
+     * What an upstream shares with the upstreams of the same name in earlier and later snapshots.
+     *
+     * @param queue the requests that wait
+     * @param cursor the position of the balancer
+     * @param sinceNanos when the first of these upstreams was compiled, as {@link System#nanoTime()}
+     */
+    public record State(
+            ApplicationCounters counters,
+            RequestQueue queue,
+            RetryBudget retries,
+            AtomicInteger cursor,
+            long sinceNanos) {
+        /** Returns the state of a new application in a proxy with this number of event loops. */
+        public static State create(String name, int loops) {
+            return new State(
+                    new ApplicationCounters(name, loops),
+                    new RequestQueue(),
+                    new RetryBudget(),
+                    new AtomicInteger(),
+                    System.nanoTime());
+        }
+    }
+
+    /** Returns an upstream without TLS, filters, health checks and children. */
+    public static Upstream plain(UpstreamSpec spec, State state, List<Endpoint> endpoints, Balancer balancer) {
+        return new Upstream(
+                spec, state, endpoints, balancer, null, null, Optional.empty(), Map.of(), 0, List.of(), List.of());
+    }
 
     /** The same upstream for a look ahead: its balancer's choices have no influence on real requests. */
     public Upstream copy() {
         return new Upstream(
-                name,
+                spec,
+                state,
                 endpoints,
-                policy,
                 balancer.copy(),
-                connection,
                 tls,
-                counters,
-                health,
-                limits,
-                queue,
-                retries,
-                levelsBelow,
                 filters,
-                substitutes);
+                commonCheck,
+                checks,
+                levelsBelow,
+                substitutes,
+                problems);
+    }
+
+    public String name() {
+        return spec.name();
+    }
+
+    public BalancePolicy policy() {
+        return spec.policy();
+    }
+
+    public ConnectionSpec connection() {
+        return spec.connection();
+    }
+
+    public HealthSpec health() {
+        return spec.health();
+    }
+
+    public QueueSpec limits() {
+        return spec.queue();
+    }
+
+    public ApplicationCounters counters() {
+        return state.counters();
+    }
+
+    public RequestQueue queue() {
+        return state.queue();
+    }
+
+    public RetryBudget retries() {
+        return state.retries();
     }
 
     /**
@@ -105,7 +152,7 @@ public record Upstream(
      * earlier protocol, and was checked only against the earlier filters, index files and fallbacks.
      */
     public boolean takesOverFrom(Upstream earlier) {
-        return connection.equals(earlier.connection)
+        return connection().equals(earlier.connection())
                 && (filters == null || !filters.protectsMoreThan(earlier.filters))
                 && (earlier.hasUnknownSubstitutes()
                         || (earlier.substitutes.containsAll(substitutes) && !(levelsBelow > 0 && mayChangePath())));
@@ -131,7 +178,7 @@ public record Upstream(
 
     /** Whether an endpoint gets only so many requests at the same time. */
     public boolean isLimited() {
-        return limits.maxInFlight() != Integer.MAX_VALUE;
+        return limits().maxInFlight() != Integer.MAX_VALUE;
     }
 
     /** Whether the member of an endpoint has failed to wake it. */
@@ -147,8 +194,8 @@ public record Upstream(
     /** How it is doing now. */
     public UpstreamCondition condition() {
         return new UpstreamCondition(
-                name,
-                queue.size(),
+                name(),
+                queue().size(),
                 endpoints.stream()
                         .map(endpoint -> new UpstreamCondition.OfEndpoint(
                                 endpoint.key().member(),

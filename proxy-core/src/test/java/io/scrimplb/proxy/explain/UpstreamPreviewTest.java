@@ -19,10 +19,9 @@ import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.health.RetryBudget;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.BalancePolicy;
-import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.HashKey;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.transport.EventLoops;
@@ -103,21 +102,11 @@ final class UpstreamPreviewTest {
 
     private Upstream upstream(BalancePolicy policy, QueueSpec limits, Endpoint... endpoints) {
         List<Endpoint> all = List.of(endpoints);
-        return new Upstream(
-                "app",
+        return Upstream.plain(
+                new UpstreamSpec("app", policy, List.of()).with(limits),
+                new Upstream.State(new ApplicationCounters("app", 1), queue, new RetryBudget(), cursor, 0),
                 all,
-                policy,
-                Balancer.compile(policy, all, cursor, EndpointTokens.OPEN),
-                ConnectionSpec.HTTP,
-                null,
-                new ApplicationCounters("app", 1),
-                HealthSpec.DEFAULT,
-                limits,
-                queue,
-                new RetryBudget(),
-                0,
-                null,
-                List.of());
+                Balancer.compile(policy, all, cursor, EndpointTokens.OPEN));
     }
 
     /** Part of the requests that each endpoint gets. */

@@ -5,15 +5,10 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.scrimplb.proxy.ManyApplications;
 import io.scrimplb.proxy.balance.Balancer;
 import io.scrimplb.proxy.balance.EndpointTokens;
-import io.scrimplb.proxy.health.RetryBudget;
 import io.scrimplb.proxy.spec.BalancePolicy;
-import io.scrimplb.proxy.spec.ConnectionSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
-import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
-import io.scrimplb.proxy.telemetry.ApplicationCounters;
+import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.RequestCounters;
-import io.scrimplb.proxy.upstream.RequestQueue;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.util.HashMap;
 import java.util.List;
@@ -30,21 +25,11 @@ final class Tables {
     static Route route(String upstream) {
         return new Route(
                 null,
-                new Upstream(
-                        upstream,
+                Upstream.plain(
+                        new UpstreamSpec(upstream, BalancePolicy.P2C, List.of()),
+                        Upstream.State.create(upstream, 1),
                         List.of(),
-                        BalancePolicy.P2C,
-                        Balancer.compile(BalancePolicy.P2C, List.of(), new AtomicInteger(), EndpointTokens.OPEN),
-                        ConnectionSpec.HTTP,
-                        null,
-                        new ApplicationCounters(upstream, 1),
-                        HealthSpec.DEFAULT,
-                        QueueSpec.DEFAULT,
-                        new RequestQueue(),
-                        new RetryBudget(),
-                        0,
-                        null,
-                        List.of()),
+                        Balancer.compile(BalancePolicy.P2C, List.of(), new AtomicInteger(), EndpointTokens.OPEN)),
                 new RequestCounters(upstream, "web", 1));
     }
 

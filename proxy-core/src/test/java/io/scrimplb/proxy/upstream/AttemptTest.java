@@ -14,10 +14,9 @@ import io.scrimplb.proxy.health.EjectionReason;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.health.RetryBudget;
 import io.scrimplb.proxy.spec.BalancePolicy;
-import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.HashKey;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.transport.EventLoops;
@@ -71,21 +70,12 @@ final class AttemptTest {
 
     private static Upstream upstream(BalancePolicy policy, RequestQueue queue, Endpoint... endpoints) {
         List<Endpoint> all = List.of(endpoints);
-        return new Upstream(
-                "app",
+        AtomicInteger cursor = new AtomicInteger();
+        return Upstream.plain(
+                new UpstreamSpec("app", policy, List.of()).with(new QueueSpec(1, 10, Duration.ofMillis(1))),
+                new Upstream.State(new ApplicationCounters("app", 1), queue, new RetryBudget(), cursor, 0),
                 all,
-                policy,
-                Balancer.compile(policy, all, new AtomicInteger(), EndpointTokens.OPEN),
-                ConnectionSpec.HTTP,
-                null,
-                new ApplicationCounters("app", 1),
-                HealthSpec.DEFAULT,
-                new QueueSpec(1, 10, Duration.ofMillis(1)),
-                queue,
-                new RetryBudget(),
-                0,
-                null,
-                List.of());
+                Balancer.compile(policy, all, cursor, EndpointTokens.OPEN));
     }
 
     private void waitsFor(Upstream upstream) {

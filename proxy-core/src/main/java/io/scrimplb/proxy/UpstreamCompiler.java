@@ -9,7 +9,6 @@ import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.endpoint.SlowStart;
 import io.scrimplb.proxy.filter.ClientRates;
 import io.scrimplb.proxy.filter.FilterChain;
-import io.scrimplb.proxy.health.RetryBudget;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.proxy.spec.CompressSpec;
@@ -21,12 +20,10 @@ import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.SpecValidator;
 import io.scrimplb.proxy.spec.UpstreamSpec;
-import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.tls.EndpointTls;
 import io.scrimplb.proxy.tls.EndpointTlsContexts;
 import io.scrimplb.proxy.tls.TlsContextFactory;
-import io.scrimplb.proxy.upstream.RequestQueue;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
@@ -36,50 +33,43 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A compiled upstream. The next one with the same name takes over what survives a swap: the state and counters of its
- * endpoints, the application's counters, and the balancer's position.
- *
- * @param wanted the spec
- * @param filters applied to requests before they go to the upstream; null for none
- * @param checks the health check of each endpoint that has one
- * @param cursor position of the balancer
- * @param sinceNanos when the first one with this name was compiled, as {@link System#nanoTime()}
- * @param problems what was left out
+ * Turns an {@link UpstreamSpec} into an {@link Upstream}. The result takes over what survives a swap from the previous upstream with the
+ * same name: its {@link Upstream.State}, and the state and counters of its endpoints. The compiler itself remembers nothing.
  */
-record CompiledUpstream(
-        UpstreamSpec wanted,
-        Upstream upstream,
-        @Nullable FilterChain filters,
-        Map<EndpointKey, HealthCheckSpec> checks,
-        AtomicInteger cursor,
-        long sinceNanos,
-        List<SpecProblem> problems) {
+final class UpstreamCompiler {
     /** Endpoints that must be there already for a new one to start slowly. One alone may need its help at once. */
     private static final int OTHERS_FOR_SLOW_START = 2;
 
-    /**
-     * What all upstreams of a proxy use.
-     *
-     * @param loops number of event loops
-     * @param tokens names of endpoints in cookies
-     * @param rates for rate limits
-     */
-    record Shared(int loops, TlsContextFactory tlsContexts, EndpointTokens tokens, ClientRates rates) {}
+    private final int loops;
+    private final TlsContextFactory tlsContexts;
+    private final EndpointTokens tokens;
+    private final ClientRates rates;
 
     /**
-     * @param before the previous one with this name; null if there is none
+     * @param loops the number of event loops
+     * @param tokens the names of endpoints in cookies
+     * @param rates the table that all rate limits share
+     */
+    UpstreamCompiler(int loops, TlsContextFactory tlsContexts, EndpointTokens tokens, ClientRates rates) {
+        this.loops = loops;
+        this.tlsContexts = tlsContexts;
+        this.tokens = tokens;
+        this.rates = rates;
+    }
+
+    ClientRates rates() {
+        return rates;
+    }
+
+    /**
+     * @param before the previous upstream with this name; null if there is none
      * @param contexts existing TLS contexts; new ones are added
      */
-    static CompiledUpstream compile(
-            UpstreamSpec wanted,
-            @Nullable CompiledUpstream before,
-            Shared shared,
-            Map<EndpointTlsSpec, EndpointTlsContexts> contexts) {
-        int loops = shared.loops();
+    Upstream compile(
+            UpstreamSpec wanted, @Nullable Upstream before, Map<EndpointTlsSpec, EndpointTlsContexts> contexts) {
         String name = wanted.name();
         List<SpecProblem> problems = new ArrayList<>();
         List<EndpointSpec> specs = SpecValidator.endpoints(wanted, problems);
@@ -99,8 +89,8 @@ record CompiledUpstream(
         Map<String, EndpointCounters> counters = new HashMap<>();
         if (before != null) {
             // Existing connections use the old settings.
-            boolean same = before.wanted.connection().equals(wanted.connection());
-            for (Endpoint endpoint : before.upstream.endpoints()) {
+            boolean same = before.connection().equals(wanted.connection());
+            for (Endpoint endpoint : before.endpoints()) {
                 if (same) {
                     known.put(endpoint.key(), endpoint);
                 }
@@ -108,9 +98,7 @@ record CompiledUpstream(
                         endpoint.state().counters().backend(), endpoint.state().counters());
             }
         }
-        long now = System.nanoTime();
-        long since = before == null ? now : before.sinceNanos;
-        SlowStart slowStart = slowStart(wanted, before, now);
+        SlowStart slowStart = slowStart(wanted, before, System.nanoTime());
         List<Endpoint> endpoints = new ArrayList<>(specs.size());
         int levelsBelow = 0;
         for (EndpointSpec spec : specs) {
@@ -129,7 +117,7 @@ record CompiledUpstream(
                     .flatMap(own -> SpecValidator.healthCheck(name, own, problems))
                     .or(() -> common)
                     .ifPresent(check -> checks.put(key, check));
-            boolean sameCheck = before != null && Objects.equals(before.checks.get(key), checks.get(key));
+            boolean sameCheck = before != null && Objects.equals(before.checks().get(key), checks.get(key));
             boolean changed = old == null
                     || !old.version().equals(spec.version())
                     || state.health().disabled();
@@ -146,30 +134,23 @@ record CompiledUpstream(
             endpoints.add(new Endpoint(key, spec.weight(), state, spec.version(), child, spec.name(), spec.content()));
         }
 
-        AtomicInteger cursor = before == null ? new AtomicInteger() : before.cursor;
-        FilterChain filters = filters(wanted, before, shared.rates(), problems);
-        Upstream upstream = new Upstream(
-                name,
+        Upstream.State state = before == null ? Upstream.State.create(name, loops) : before.state();
+        FilterChain filters = filters(wanted, before, problems);
+        Balancer balancer =
+                Balancer.compile(wanted.policy(), wanted.split(), endpoints, state.cursor(), tokens.above(levelsBelow));
+        EndpointTls tls = tls(wanted, before, contexts, problems);
+        return new Upstream(
+                wanted,
+                state,
                 List.copyOf(endpoints),
-                wanted.policy(),
-                Balancer.compile(
-                        wanted.policy(),
-                        wanted.split(),
-                        endpoints,
-                        cursor,
-                        shared.tokens().above(levelsBelow)),
-                wanted.connection(),
-                tls(wanted, before, shared.tlsContexts(), contexts, problems),
-                before == null ? new ApplicationCounters(name, loops) : before.upstream.counters(),
-                wanted.health().with(common),
-                wanted.queue(),
-                before == null ? new RequestQueue() : before.upstream.queue(),
-                before == null ? new RetryBudget() : before.upstream.retries(),
-                levelsBelow,
+                balancer,
+                tls,
                 filters,
-                substitutes(specs));
-        return new CompiledUpstream(
-                wanted, upstream, filters, Map.copyOf(checks), cursor, since, List.copyOf(problems));
+                common,
+                Map.copyOf(checks),
+                levelsBelow,
+                substitutes(specs),
+                List.copyOf(problems));
     }
 
     private static List<String> substitutes(List<EndpointSpec> endpoints) {
@@ -180,33 +161,24 @@ record CompiledUpstream(
                 .toList());
     }
 
-    /** The same for an equal spec. The next spec most likely has that very object, which is quick to compare. */
-    @SuppressWarnings("ReferenceEquality")
-    CompiledUpstream of(UpstreamSpec equal) {
-        return equal == wanted
-                ? this
-                : new CompiledUpstream(equal, upstream, filters, checks, cursor, sinceNanos, problems);
-    }
-
     /**
      * How endpoints that join now begin; null for at once. While the upstream is young, all its endpoints are new, or the proxy has just
      * started and does not know how long they have been there.
      */
-    private static @Nullable SlowStart slowStart(UpstreamSpec wanted, @Nullable CompiledUpstream before, long now) {
+    private static @Nullable SlowStart slowStart(UpstreamSpec wanted, @Nullable Upstream before, long now) {
         long length = wanted.health().slowStart().toNanos();
         if (before == null
                 || length <= 0
-                || now - before.sinceNanos < length
-                || !before.wanted.connection().equals(wanted.connection())) {
+                || now - before.state().sinceNanos() < length
+                || !before.connection().equals(wanted.connection())) {
             return null;
         }
-        long others = before.upstream.admitted().stream().filter(Endpoint::fit).count();
+        long others = before.admitted().stream().filter(Endpoint::fit).count();
         return others >= OTHERS_FOR_SLOW_START ? new SlowStart(now, length) : null;
     }
 
     /** An application is not served without a filter that may protect it. */
-    private static @Nullable FilterChain filters(
-            UpstreamSpec wanted, @Nullable CompiledUpstream before, ClientRates rates, List<SpecProblem> problems) {
+    private @Nullable FilterChain filters(UpstreamSpec wanted, @Nullable Upstream before, List<SpecProblem> problems) {
         if (wanted.filters().stream().anyMatch(filter -> filter.unconditional() instanceof CompressSpec)) {
             Compressors.loadLibraries();
         }
@@ -215,7 +187,7 @@ record CompiledUpstream(
                     .filter(endpoint -> endpoint.child().isPresent())
                     .toList();
             return FilterChain.compile(
-                    wanted.name(), wanted.filters(), children, before == null ? null : before.filters, rates);
+                    wanted.name(), wanted.filters(), children, before == null ? null : before.filters(), rates);
         } catch (IllegalArgumentException e) {
             problems.add(new SpecProblem(
                     SpecProblem.Kind.UPSTREAM,
@@ -225,19 +197,16 @@ record CompiledUpstream(
         }
     }
 
-    private static @Nullable EndpointTls tls(
+    private @Nullable EndpointTls tls(
             UpstreamSpec wanted,
-            @Nullable CompiledUpstream before,
-            TlsContextFactory tlsContexts,
+            @Nullable Upstream before,
             Map<EndpointTlsSpec, EndpointTlsContexts> contexts,
             List<SpecProblem> problems) {
         if (wanted.connection().protocol() != EndpointProtocol.HTTPS) {
             return null;
         }
-        if (before != null
-                && before.upstream.tls() != null
-                && before.wanted.connection().equals(wanted.connection())) {
-            return before.upstream.tls();
+        if (before != null && before.tls() != null && before.connection().equals(wanted.connection())) {
+            return before.tls();
         }
         try {
             return tlsContexts.forEndpoints(wanted.connection().tls(), contexts);
