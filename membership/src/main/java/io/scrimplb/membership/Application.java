@@ -50,9 +50,6 @@ public record Application(
 
     private static final int DEFAULT_WEIGHT = 100;
 
-    /** The names of endpoints that are {@linkplain #closed closed} begin with this. */
-    private static final String CLOSED = "[closed]";
-
     public Application {
         domains = List.copyOf(domains);
         paths = List.copyOf(paths);
@@ -102,12 +99,12 @@ public record Application(
                 0,
                 ApplicationOptions.NONE,
                 branch,
-                NamedEndpoint.of(CLOSED + number, null));
+                NamedEndpoint.of("[closed]" + number, null).asClosed());
     }
 
     /** Whether it was made by {@link #closed}, and so offers nothing. */
     public boolean isClosed() {
-        return endpoint != null && endpoint.name().startsWith(CLOSED);
+        return endpoint != null && endpoint.closed();
     }
 
     /** Whether it comes from the labels of a container. */

@@ -35,6 +35,9 @@ final class ApplicationJson {
 
     private static final int DEFAULT_WEIGHT = 100;
 
+    /** Announcements that were saved before endpoints had the field {@code closed} mark a closed endpoint only by this prefix of its name. */
+    private static final String SAVED_CLOSED_PREFIX = "[closed]";
+
     /** Thrown for an invalid application. That application is skipped, and the rest of the announcement is used. */
     static final class InvalidApplication extends RuntimeException {
         private static final long serialVersionUID = 1;
@@ -61,6 +64,11 @@ final class ApplicationJson {
         }
         if (!object.hasNonNull("weight")) {
             object.put("weight", DEFAULT_WEIGHT);
+        }
+        if (object.path("endpoint") instanceof ObjectNode endpoint
+                && !endpoint.has("closed")
+                && endpoint.path("name").asText().startsWith(SAVED_CLOSED_PREFIX)) {
+            endpoint.put("closed", true);
         }
         Application application;
         try {

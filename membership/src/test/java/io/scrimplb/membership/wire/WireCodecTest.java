@@ -72,7 +72,11 @@ class WireCodecTest {
                         null,
                         List.of(
                                 full,
-                                full.at(80, new NamedEndpoint("web-1", "172.17.0.2", range("172.17.0.0/16"), 7)),
+                                full.at(80, new NamedEndpoint("web-1", "172.17.0.2", range("172.17.0.0/16"), 7, false)),
+                                full.closed(0),
+                                full.at(
+                                        Application.NO_PORT,
+                                        NamedEndpoint.of("any", null).asClosed()),
                                 full.at(Application.NO_PORT, NamedEndpoint.of("[fd00::7]:80", null))))),
                 new WireMessage.Progress(new DrainProgress(
                         1,
@@ -170,6 +174,16 @@ class WireCodecTest {
             assertThat(understood.refused()).isEqualTo(1);
             assertThat(understood.problems()).singleElement().asString().startsWith("application bad: ");
         });
+    }
+
+    @Test
+    void aClosedDefinitionThatWasSavedWithoutTheFieldStaysClosed() {
+        DecodedMessage decoded = decode(announcement("""
+                {"name":"admin","application-port":0,"protocol":"http","weight":0,"endpoint":{"name":"[closed]3"}}"""));
+
+        Announcement expected =
+                new Announcement(1, null, List.of(Application.named("admin").closed(3)));
+        assertThat(decoded).isEqualTo(new DecodedMessage.Understood(new WireMessage.Announce(expected), 0, List.of()));
     }
 
     @Test
