@@ -102,7 +102,7 @@ final class ExportedUpstreams {
                             upstream,
                             first.protocol(),
                             port,
-                            first.terms().listenPort(),
+                            first.terms().application().listenPort(),
                             byListener.getOrDefault(first.routes().listenPort().toString(), Map.of()),
                             serving.stream()
                                     .filter(routed)
