@@ -8,6 +8,8 @@ import io.scrimplb.app.access.cli.BanCommands;
 import io.scrimplb.app.access.cli.ConsoleCommand;
 import io.scrimplb.app.access.cli.HashPasswordCommand;
 import io.scrimplb.app.access.config.AutoBanSchema;
+import io.scrimplb.app.access.config.ConsoleSchema;
+import io.scrimplb.app.access.config.LoginSchema;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.config.ConfigSection;
@@ -27,7 +29,7 @@ import picocli.CommandLine.Model.CommandSpec;
 public final class AccessModule implements FeatureModule {
     @Override
     public List<ConfigSection> sections() {
-        return List.of(new AutoBanSchema());
+        return List.of(new LoginSchema(), new ConsoleSchema(), new AutoBanSchema());
     }
 
     @Override

@@ -2,9 +2,10 @@ package io.scrimplb.app.access;
 
 import io.scrimplb.app.access.api.ConsoleDomain;
 import io.scrimplb.app.access.api.SessionResources;
+import io.scrimplb.app.access.config.ConsoleConfig;
 import io.scrimplb.app.core.admin.AdminSources;
-import io.scrimplb.app.core.config.ConsoleConfig;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.core.feature.AdminAddress;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
@@ -40,10 +41,11 @@ public final class ConsoleFeature implements Feature {
             AdminAddress admin,
             Supplier<AdminSources> pages,
             Runnable bindAgain) {
-        this.config = () -> settings.get().console();
+        this.config = () -> settings.get().section(ConsoleConfig.class);
         this.access = access;
         this.sessions = new SessionResources(
-                access.sessions(rule -> settings.get().console().flatMap(console -> console.sessionTime(rule))),
+                access.sessions(rule ->
+                        settings.get().section(ConsoleConfig.class).flatMap(console -> console.sessionTime(rule))),
                 config,
                 auth::passwords);
         this.admin = admin;
@@ -73,7 +75,7 @@ public final class ConsoleFeature implements Feature {
     synchronized ProxySpec bind(ProxySpec spec) {
         Optional<ConsoleConfig> console = config.get();
         url = console.flatMap(any -> spec.routes().stream()
-                .filter(route -> route.upstream().equals(ConsoleConfig.UPSTREAM))
+                .filter(route -> route.upstream().equals(RoutingHints.CONSOLE_UPSTREAM))
                 .findFirst()
                 .map(route ->
                         "https://" + route.host() + (route.listener().equals("443") ? "" : ":" + route.listener())));

@@ -1,7 +1,11 @@
 package io.scrimplb.app.acme;
 
+import io.scrimplb.app.acme.config.AcmeConfig;
+import io.scrimplb.app.acme.config.AcmeSchema;
 import io.scrimplb.app.acme.order.AcmeService;
 import io.scrimplb.app.acme.order.AcmeSettings;
+import io.scrimplb.app.core.config.ConfigSection;
+import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.dnsprovider.TxtStore;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.Features;
@@ -13,11 +17,18 @@ import java.util.List;
 /** Automatic certificates. */
 public final class AcmeModule implements FeatureModule {
     @Override
+    public List<ConfigSection> sections() {
+        return List.of(new AcmeSchema());
+    }
+
+    @Override
     public void addTo(BalancerCore balancer) {
+        // A reload does not change the section, even if a document turns automatic certificates on after it.
+        LoadBalancerConfig started = balancer.settings();
         var acme = new AutomaticCertificates(
                 balancer.config()::tls,
                 tls -> new AcmeService(
-                        AcmeSettings.of(tls, () -> challenges(balancer)),
+                        AcmeSettings.of(AcmeConfig.of(started), tls, () -> challenges(balancer)),
                         balancer.certificates(),
                         balancer.metrics(),
                         balancer.peers(),

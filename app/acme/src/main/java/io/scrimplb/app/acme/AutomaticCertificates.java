@@ -71,7 +71,7 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
 
     private synchronized void follow() {
         TlsConfig now = tls.get();
-        if (service == null && now.acme().isPresent() && context != null && !closed) {
+        if (service == null && now.ordersCertificates() && context != null && !closed) {
             var made = (AcmeService) factory.apply(now);
             if (replacing) {
                 made.replacesAnother();
@@ -84,7 +84,7 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
         }
         AcmeService running = service;
         if (running != null) {
-            now.acme().ifPresent(acme -> running.contact(acme.email()));
+            now.ordering().email().ifPresent(running::contact);
             synchronized (hostsLock) {
                 certificateHostsChanged(hosts);
             }
@@ -92,7 +92,7 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
     }
 
     private boolean isOn() {
-        return tls.get().acme().isPresent();
+        return tls.get().ordersCertificates();
     }
 
     /** Empty while no certificates are ordered. */

@@ -9,6 +9,7 @@ import io.scrimplb.app.agent.config.DockerSchema;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.routing.backend.BackendCore;
 import io.scrimplb.app.routing.balancer.BalancerCore;
 import io.scrimplb.app.routing.balancer.FeatureModule;
 import java.util.List;
@@ -38,6 +39,11 @@ public final class AgentModule implements FeatureModule {
             case "rollback" -> new VersionCommands(context).rollback();
             default -> FeatureModule.super.command(name, context);
         };
+    }
+
+    @Override
+    public void addTo(BackendCore backend) {
+        BackendApplications.addTo(backend);
     }
 
     @Override

@@ -15,7 +15,7 @@ import java.util.List;
 
 /** The feature modules of the program. To add or remove one, change this list and {@code app/features/pom.xml}. */
 public final class ScrimpModules {
-    /** In the order in which they are added to a load balancer, and in which their keys are listed. */
+    /** In the order in which they are added to a role, and in which their keys are listed. */
     public static final List<FeatureModule> ALL = List.of(
             new AgentModule(),
             new AcmeModule(),

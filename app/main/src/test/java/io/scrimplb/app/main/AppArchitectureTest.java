@@ -54,6 +54,7 @@ final class AppArchitectureTest {
             "routing.traffic",
             "routing.problems",
             "routing.tunnel",
+            "routing.backend",
             "routing.balancer",
             "main",
             "main.backend",

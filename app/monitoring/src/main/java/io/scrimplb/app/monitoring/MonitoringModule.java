@@ -26,6 +26,7 @@ import io.scrimplb.app.monitoring.config.AccessLogSchema;
 import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.monitoring.config.AlertSchema;
 import io.scrimplb.app.monitoring.console.ConsoleFiles;
+import io.scrimplb.app.monitoring.doctor.BackendChecks;
 import io.scrimplb.app.monitoring.doctor.LoadBalancerChecks;
 import io.scrimplb.app.monitoring.doctor.PeerProbe;
 import io.scrimplb.app.monitoring.doctor.SeedCheck;
@@ -41,6 +42,7 @@ import io.scrimplb.app.monitoring.report.Overview;
 import io.scrimplb.app.monitoring.report.SavedHistory;
 import io.scrimplb.app.monitoring.report.TrafficHistory;
 import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.backend.BackendCore;
 import io.scrimplb.app.routing.balancer.ActiveConfig;
 import io.scrimplb.app.routing.balancer.BalancerCore;
 import io.scrimplb.app.routing.balancer.BalancerExtension;
@@ -52,6 +54,7 @@ import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.spec.ProxySpec;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -82,6 +85,24 @@ public final class MonitoringModule implements FeatureModule {
             case "doctor" -> new DoctorCommand(context).spec();
             default -> FeatureModule.super.command(name, context);
         };
+    }
+
+    @Override
+    public void addTo(BackendCore backend) {
+        backend.add(Feature.onOpen(to -> {
+            Duration pushPeriod = backend.loaded().config().loadBalancer().pushPeriod();
+            var seeds = new SeedCheck(backend.cluster().seeds(), Optional::empty, pushPeriod, Clock.systemUTC());
+            to.addResources(List.of(DoctorResource.of("backend", BackendChecks.of(() -> snapshot(backend), seeds))));
+        }));
+    }
+
+    private static BackendChecks.Snapshot snapshot(BackendCore backend) {
+        BackendCore.Applications applications = backend.applications();
+        return new BackendChecks.Snapshot(
+                backend.cluster().joined().view(),
+                applications.announcement(),
+                applications::addressesOf,
+                backend.status().problems());
     }
 
     @Override
@@ -166,7 +187,7 @@ public final class MonitoringModule implements FeatureModule {
     }
 
     private static String https(TlsConfig tls) {
-        return tls.acme().isPresent() ? "acme" : tls.on() ? "files" : "off";
+        return tls.ordersCertificates() ? "acme" : tls.on() ? "files" : "off";
     }
 
     private static void register(BalancerCore balancer) {

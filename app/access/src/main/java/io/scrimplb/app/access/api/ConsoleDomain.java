@@ -1,10 +1,12 @@
 package io.scrimplb.app.access.api;
 
+import io.scrimplb.app.access.config.ConsoleConfig;
 import io.scrimplb.app.core.admin.AdminResponder;
 import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.core.admin.ApiTokens;
 import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.core.config.RoutingHints;
+import io.scrimplb.app.core.store.credentials.ConsoleSessions;
 import io.scrimplb.app.model.application.AuthGuardSpec;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
@@ -52,7 +54,7 @@ public final class ConsoleDomain implements AutoCloseable {
     public ProxySpec bind(ProxySpec spec, Optional<LoginConfig> login) {
         List<UpstreamSpec> upstreams = new ArrayList<>(spec.upstreams());
         upstreams.replaceAll(
-                one -> one.name().equals(ConsoleConfig.UPSTREAM) ? one.withOnly(filters(one, login)) : one);
+                one -> one.name().equals(RoutingHints.CONSOLE_UPSTREAM) ? one.withOnly(filters(one, login)) : one);
         return new ProxySpec(
                 spec.revision(),
                 spec.listeners(),
@@ -86,7 +88,7 @@ public final class ConsoleDomain implements AutoCloseable {
      *
      * @param headers of the request, by their names in lower case
      */
-    static Optional<ConsoleConfig.User> user(ConsoleConfig console, Map<String, String> headers) {
+    static Optional<ConsoleSessions.User> user(ConsoleConfig console, Map<String, String> headers) {
         String name = "";
         String email = "";
         List<String> groups = new ArrayList<>();

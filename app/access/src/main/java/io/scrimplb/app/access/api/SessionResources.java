@@ -6,13 +6,13 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.access.auth.Bcrypt;
 import io.scrimplb.app.access.auth.Passwords;
+import io.scrimplb.app.access.config.ConsoleConfig;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Caller;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.api.RevisionJson;
-import io.scrimplb.app.core.config.ConsoleConfig;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.store.credentials.AccessControl;
 import io.scrimplb.app.core.store.credentials.ConsoleSessions;
@@ -274,18 +274,19 @@ public final class SessionResources {
         if (published.isEmpty() && config.get().flatMap(ConsoleConfig::domain).isPresent()) {
             answer.put("note", "the console is not served at its domain; 'scrimp status' says why");
         }
-        return sessions.ticket(new ConsoleConfig.User(LINK_USER, operator, "")).thenApply(ticket -> {
-            answer.put("url", base + LANDING + ticket.text())
-                    .put("ticket", ticket.text())
-                    .put("role", role);
-            return RevisionJson.reply(
-                    200, answer.put("expires", ticket.expires().toString()));
-        });
+        return sessions.ticket(new ConsoleSessions.User(LINK_USER, operator, ""))
+                .thenApply(ticket -> {
+                    answer.put("url", base + LANDING + ticket.text())
+                            .put("ticket", ticket.text())
+                            .put("role", role);
+                    return RevisionJson.reply(
+                            200, answer.put("expires", ticket.expires().toString()));
+                });
     }
 
     /** Makes a link that logs an operator in at this admin address, once and within ten minutes. Needs a cluster secret. */
     public CompletableFuture<String> operatorLink(InetSocketAddress admin) {
-        return sessions.ticket(new ConsoleConfig.User(LINK_USER, true, ""))
+        return sessions.ticket(new ConsoleSessions.User(LINK_USER, true, ""))
                 .thenApply(ticket -> adminUrl(admin, json.createObjectNode()) + LANDING + ticket.text());
     }
 

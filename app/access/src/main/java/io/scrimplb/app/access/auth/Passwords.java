@@ -1,6 +1,6 @@
 package io.scrimplb.app.access.auth;
 
-import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.model.application.AuthSpec;
 import java.net.InetAddress;
 import java.util.List;
@@ -11,7 +11,8 @@ import java.util.concurrent.CompletableFuture;
 /** Checks and hashes passwords for the console, with the queue, the limits and the bans of the filter {@code auth}. Thread-safe; never blocks. */
 public final class Passwords {
     /** The console takes turns with the applications, so those who guess at a site do not delay its login. */
-    private static final AuthSpec.Scope CONSOLE = new AuthSpec.Scope(ConsoleConfig.UPSTREAM, true, Optional.empty());
+    private static final AuthSpec.Scope CONSOLE =
+            new AuthSpec.Scope(RoutingHints.CONSOLE_UPSTREAM, true, Optional.empty());
 
     /** What came of a check. */
     public enum Verdict {

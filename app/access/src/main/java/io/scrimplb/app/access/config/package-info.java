@@ -1,4 +1,4 @@
-/** The section {@code auto-ban} of the configuration. */
+/** The sections {@code logins}, {@code console} and {@code auto-ban} of the configuration. */
 @NullMarked
 package io.scrimplb.app.access.config;
 

@@ -5,6 +5,7 @@ import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
+import io.scrimplb.app.access.AccessModule;
 import io.scrimplb.app.access.AuthFeature;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.ConfigLoader;
@@ -130,7 +131,7 @@ final class AuthSite implements AutoCloseable {
     static LoadedConfig load(Path directory, String keys) throws IOException, ConfigException {
         Path file = Files.writeString(
                 directory.resolve("lb.json"), ("{'load-balancer-config': {" + keys + "}}").replace('\'', '"'));
-        return new ConfigLoader(new ConfigSchema(List.of()), Map.of(), List.of())
+        return new ConfigLoader(new ConfigSchema(new AccessModule().sections()), Map.of(), List.of())
                 .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE));
     }
 

@@ -1,7 +1,7 @@
 package io.scrimplb.app.acme.order;
 
+import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.core.certificates.JdkCrypto;
-import io.scrimplb.app.core.config.AcmeConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.MalformedURLException;

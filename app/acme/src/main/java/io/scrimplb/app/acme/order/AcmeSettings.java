@@ -1,7 +1,7 @@
 package io.scrimplb.app.acme.order;
 
+import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.core.certificates.JdkCrypto;
-import io.scrimplb.app.core.config.AcmeConfig;
 import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.dnsprovider.ChallengeDns;
 import io.scrimplb.app.core.dnsprovider.TxtStore;
@@ -37,13 +37,12 @@ public record AcmeSettings(
     public static final URI DEFAULT_DIRECTORY = URI.create("https://acme-v02.api.letsencrypt.org/directory");
 
     /**
-     * @param tls has the key {@code acme}
+     * @param tls the settings in force, which must order certificates
      * @param ownServers the name servers of this cluster; not called before the first order
      */
-    public static AcmeSettings of(TlsConfig tls, Supplier<TxtStore> ownServers) {
-        AcmeConfig acme = tls.acme().orElseThrow();
+    public static AcmeSettings of(AcmeConfig acme, TlsConfig tls, Supplier<TxtStore> ownServers) {
         return new AcmeSettings(
-                acme.email(),
+                tls.ordering().email().orElseThrow(),
                 acme.directory().orElse(DEFAULT_DIRECTORY),
                 acme.authorityRoots(),
                 acme.dns()

@@ -1,6 +1,6 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.app.core.config.AcmeConfig;
+import io.scrimplb.app.acme.config.AcmeConfig;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

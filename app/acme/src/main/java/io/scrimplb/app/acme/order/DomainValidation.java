@@ -1,6 +1,6 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.app.core.config.AcmeConfig;
+import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.model.schema.ConfigNames;
 import io.scrimplb.membership.Claims;
 import java.io.IOException;

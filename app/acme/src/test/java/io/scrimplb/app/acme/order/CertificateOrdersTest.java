@@ -3,8 +3,8 @@ package io.scrimplb.app.acme.order;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
-import io.scrimplb.app.core.config.AcmeConfig;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.SimulatedNetwork;

@@ -2,7 +2,7 @@ package io.scrimplb.app.acme.order;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.AcmeConfig;
+import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.scrimplb.app.acme.order;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.acme.order.RenewalReply.Outcome;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
-import io.scrimplb.app.core.config.AcmeConfig;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.StateDirectory;

@@ -2,8 +2,8 @@ package io.scrimplb.app.acme.order;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
-import io.scrimplb.app.core.config.AcmeConfig;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.process.Worker;

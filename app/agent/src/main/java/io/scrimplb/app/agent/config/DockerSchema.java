@@ -18,7 +18,6 @@ import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
-import io.scrimplb.membership.Role;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
@@ -61,8 +60,8 @@ public final class DockerSchema implements ConfigSection {
     }
 
     @Override
-    public Role role() {
-        return Role.BACKEND;
+    public Place place() {
+        return Place.BACKEND;
     }
 
     /** {@code --docker} without the labels of other programs leaves the key {@code labels} of the file as it is. */

@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The keys of the filter {@code auth}. */
-final class AuthSchema {
+public final class AuthSchema {
 
     /** One check at this cost takes about a second. Caddy makes such hashes. */
     private static final int MAX_COST = 14;
@@ -38,7 +38,7 @@ final class AuthSchema {
     });
 
     /** No message shows the text, which may be a password. */
-    static final ScalarType<String> HASH = new ScalarType<>("bcrypt hash", text -> {
+    public static final ScalarType<String> HASH = new ScalarType<>("bcrypt hash", text -> {
         if (!text.matches("\\$2[aby]\\$[0-9]{2}\\$[./A-Za-z0-9]{53}")) {
             throw new BadValueException(
                     text.startsWith("$$")
@@ -56,7 +56,7 @@ final class AuthSchema {
         return text;
     });
 
-    static final ScalarType<String> EMAIL = new ScalarType<>("address or @domain", text -> {
+    public static final ScalarType<String> EMAIL = new ScalarType<>("address or @domain", text -> {
         if (text.equals(AuthSpec.EVERYBODY) || text.matches("[^@\\s*]{0,64}@[^@\\s*]{1,255}")) {
             return text.toLowerCase(Locale.ROOT);
         }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.core.config.ConfigSection.Place;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.model.schema.JsonText;
 import io.scrimplb.app.model.schema.Key;
@@ -50,7 +51,7 @@ public final class ConfigChecks {
                         ScrimpSchema.ADVERTISE_ADDRESS,
                         "other members cannot reach " + address.getHostAddress() + "; use an address of this machine"));
         root.find(ScrimpSchema.LOAD_BALANCER_CONFIG).ifPresent(values -> checkLoadBalancer(values, root, schema));
-        checkSections(Role.BACKEND, root, schema);
+        checkSections(Place.BACKEND, root, schema);
         root.find(ScrimpSchema.BACKEND_CONFIG)
                 .flatMap(backend -> backend.find(ScrimpSchema.APPLICATIONS))
                 .ifPresent(this::checkApplications);
@@ -326,24 +327,21 @@ public final class ConfigChecks {
                                 + " that of a VPN"));
     }
 
-    private void checkSections(Role role, Values root, ConfigSchema schema) {
-        schema.presentSections(role, root).forEach((section, values) -> section.check(values, root, problems));
+    private void checkSections(Place place, Values root, ConfigSchema schema) {
+        schema.presentSections(place, root).forEach((section, values) -> section.check(values, root, problems));
     }
 
     private void checkLoadBalancer(Values values, Values root, ConfigSchema schema) {
-        new TlsChecks(problems).check(values);
-        checkSections(Role.LOAD_BALANCER, root, schema);
+        TlsSchema.check(values, problems);
+        checkSections(Place.CERTIFICATES, root, schema);
+        checkSections(Place.LOAD_BALANCER, root, schema);
         if (values.is(LoadBalancerSchema.ALLOWED_LISTEN_PORTS, List::isEmpty)) {
             problems.add(
                     values,
                     LoadBalancerSchema.ALLOWED_LISTEN_PORTS,
                     "is empty, so no application could be reached; remove the key to allow 80, 443 and 8000-8999");
         }
-        values.find(LoginSchema.LOGINS).ifPresent(logins -> LoginSchema.check(logins, problems));
-        values.find(ConsoleSchema.CONSOLE)
-                .filter(console -> problems.isEmpty())
-                .ifPresent(console ->
-                        ConsoleSchema.check(console, LoginSchema.toConfig(values.need(LoginSchema.LOGINS)), problems));
+        checkSections(Place.LOGINS, root, schema);
         checkSettings(values, SettingsSchema.FILTERS);
         values.find(LoadBalancerSchema.STATIC_BACKENDS).ifPresent(this::checkStaticBackends);
     }

@@ -126,11 +126,13 @@ public final class ConfigLoader {
         new ConfigChecks(problems).check(root, request.role(), schema);
         failOn(problems, false);
         List<EffectiveValue> values = ScrimpSchema.withRoleDefaults(reader.effective(), root, request.role());
-        List<String> warnings = new ArrayList<>(ConfigWarnings.of(root, schema));
+        ScrimpConfig config = ScrimpSchema.toConfig(root, schema);
+        List<String> warnings = new ArrayList<>(
+                ConfigWarnings.of(root, schema, config.loadBalancer().logins()));
         warnings.addAll(FilePermissionChecks.warnings(file, values, substitution.replaced(), environment));
         return new LoadedConfig(
                 schema,
-                ScrimpSchema.toConfig(root, schema),
+                config,
                 file,
                 values,
                 warnings,

@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.core.config.ConfigSection.Place;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
@@ -9,6 +10,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** All keys of the configuration file: the common ones, and the sections of the feature modules. Immutable. */
 public final class ConfigSchema {
@@ -20,8 +22,8 @@ public final class ConfigSchema {
     /** @param sections in the order in which {@code config show} and the reference page list them */
     public ConfigSchema(List<ConfigSection> sections) {
         this.sections = List.copyOf(sections);
-        this.loadBalancer = LoadBalancerSchema.with(keys(Role.LOAD_BALANCER));
-        this.backend = ScrimpSchema.backendWith(keys(Role.BACKEND));
+        this.loadBalancer = LoadBalancerSchema.with(sections);
+        this.backend = ScrimpSchema.backendWith(Place.BACKEND.keysOf(sections));
         List<Key<?>> keys = new ArrayList<>(ScrimpSchema.ROOT.keys());
         replaceType(keys, ScrimpSchema.LOAD_BALANCER_CONFIG, loadBalancer);
         replaceType(keys, ScrimpSchema.BACKEND_CONFIG, backend);
@@ -34,26 +36,23 @@ public final class ConfigSchema {
 
     /** The sections in the object of a role. */
     List<ConfigSection> sections(Role role) {
-        return sections.stream().filter(section -> section.role() == role).toList();
+        return sections.stream()
+                .filter(section -> section.place().role() == role)
+                .toList();
     }
 
-    /** The keys of the sections in the object of a role. */
-    List<Key<?>> keys(Role role) {
-        List<Key<?>> keys = new ArrayList<>();
-        for (ConfigSection section : sections(role)) {
-            keys.add(section.key());
-        }
-        return keys;
-    }
-
-    /** The sections of a role that are present in a configuration, with their values. */
-    Map<ConfigSection, Values> presentSections(Role role, Values root) {
-        Key<Values> parent = role == Role.BACKEND ? ScrimpSchema.BACKEND_CONFIG : ScrimpSchema.LOAD_BALANCER_CONFIG;
+    /** The sections at a place that are present in a configuration, with their values. */
+    Map<ConfigSection, Values> presentSections(Place place, Values root) {
+        Optional<Values> parent =
+                root.find(place == Place.BACKEND ? ScrimpSchema.BACKEND_CONFIG : ScrimpSchema.LOAD_BALANCER_CONFIG);
         Map<ConfigSection, Values> present = new LinkedHashMap<>();
-        for (ConfigSection section : sections(role)) {
-            root.find(parent)
-                    .flatMap(object -> object.find(section.key()))
-                    .ifPresent(values -> present.put(section, values));
+        for (ConfigSection section : sections) {
+            if (section.place() == place && parent.isPresent()) {
+                parent.get()
+                        .find(section.key())
+                        .ifPresent(
+                                value -> present.put(section, value instanceof Values object ? object : parent.get()));
+            }
         }
         return present;
     }
@@ -61,7 +60,11 @@ public final class ConfigSchema {
     /** Converts the sections of a role to their records. Call it only if there are no problems. */
     List<Record> toRecords(Role role, Values root) {
         List<Record> records = new ArrayList<>();
-        presentSections(role, root).forEach((section, values) -> records.add(section.toConfig(values, root)));
+        for (Place place : Place.values()) {
+            if (place.role() == role) {
+                presentSections(place, root).forEach((section, values) -> records.add(section.toConfig(values, root)));
+            }
+        }
         return records;
     }
 

@@ -5,20 +5,51 @@ import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.Role;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**
- * An object in {@code load-balancer-config} or {@code backend-config} that belongs to a feature module. The module declares its keys, checks
+ * An object or a list in {@code load-balancer-config} or {@code backend-config} that belongs to a feature module. The module declares its keys, checks
  * them, and converts them to a record, which it gets back from {@link LoadBalancerConfig#section} or {@link BackendConfig#section}.
  * Implementations have no state.
  */
 public interface ConfigSection {
-    /** The key of the object, with the keys inside it as its type. */
-    Key<Values> key();
+    /** Where a section is listed among the common keys. Sections at the same place are listed and checked in the order of their modules. */
+    enum Place {
+        /** At the end of {@code load-balancer-config}. */
+        LOAD_BALANCER,
+        /** In {@code backend-config}. */
+        BACKEND,
+        /** In {@code load-balancer-config}, after the static backends. For sections that decide who may log in. */
+        LOGINS,
+        /** In {@code load-balancer-config}, after the certificate files. For sections that provide certificates. */
+        CERTIFICATES;
 
-    /** Whether the object is in {@code load-balancer-config} or in {@code backend-config}. */
-    default Role role() {
-        return Role.LOAD_BALANCER;
+        Role role() {
+            return this == BACKEND ? Role.BACKEND : Role.LOAD_BALANCER;
+        }
+
+        /** Returns the keys of the sections that are at this place. */
+        List<Key<?>> keysOf(List<ConfigSection> sections) {
+            List<Key<?>> keys = new ArrayList<>();
+            for (ConfigSection section : sections) {
+                if (section.place() == this) {
+                    keys.add(section.key());
+                }
+            }
+            return keys;
+        }
+    }
+
+    /**
+     * The key of the section. Its type is usually an object, whose values the other methods get. If it is a list, they get the values of the
+     * object that contains the list.
+     */
+    Key<?> key();
+
+    default Place place() {
+        return Place.LOAD_BALANCER;
     }
 
     /**

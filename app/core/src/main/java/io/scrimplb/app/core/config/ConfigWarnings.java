@@ -1,7 +1,9 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.core.config.ConfigSection.Place;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.model.application.LoginMisfit;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.Values;
@@ -29,24 +31,28 @@ public final class ConfigWarnings {
     private ConfigWarnings() {}
 
     /** One line for each warning about a configuration without problems. */
-    static List<String> of(Values root, ConfigSchema schema) {
+    static List<String> of(Values root, ConfigSchema schema, List<LoginConfig> logins) {
         ConfigWarnings found = new ConfigWarnings();
         root.find(ScrimpSchema.JOIN_TOKEN).ifPresent(token -> found.checkToken(token, "join-token"));
-        for (Role role : Role.values()) {
-            schema.presentSections(role, root).forEach((section, values) -> section.warn(values, found));
+        for (Place place : Place.values()) {
+            schema.presentSections(place, root).forEach((section, values) -> section.warn(values, found));
         }
-        found.checkUnused(root.need(ScrimpSchema.LOAD_BALANCER_CONFIG));
+        Values balancer = root.need(ScrimpSchema.LOAD_BALANCER_CONFIG);
+        if (!TlsSchema.hasCertificateFiles(balancer)
+                && schema.presentSections(Place.CERTIFICATES, root).isEmpty()) {
+            found.unused(balancer, TlsSchema.HTTPS_REDIRECT_PORT, "without certificates, nothing uses https");
+        }
+        found.checkUnused(balancer);
         root.need(ScrimpSchema.BACKEND_CONFIG).need(ScrimpSchema.APPLICATIONS).forEach(found::checkApplication);
         if (root.is(ScrimpSchema.LB, lb -> lb)
                 && root.need(ScrimpSchema.BACKEND_CONFIG).has(ScrimpSchema.APPLICATION_CONFIG_DIR)) {
             found.warnings.add(
                     "backend-config.application-config-dir has no effect in a file with lb: true; remove lb if the load balancer itself should serve these applications");
         }
-        Values balancer = root.need(ScrimpSchema.LOAD_BALANCER_CONFIG);
-        found.checkLogins(balancer, balancer, SettingsSchema.FILTERS, List.of());
+        found.checkLogins(logins, balancer, SettingsSchema.FILTERS, List.of());
         balancer.need(LoadBalancerSchema.STATIC_BACKENDS)
                 .forEach(backend -> found.checkLogins(
-                        balancer, backend, SettingsSchema.OWN_FILTERS, backend.need(ApplicationSchema.DOMAINS)));
+                        logins, backend, SettingsSchema.OWN_FILTERS, backend.need(ApplicationSchema.DOMAINS)));
         for (var key : List.of(LoadBalancerSchema.TRUSTED_PROXIES, LoadBalancerSchema.IDENTITY_PROXIES)) {
             found.checkProxies(balancer.path(key), LoadBalancerSchema.networks(balancer, key));
         }
@@ -99,6 +105,11 @@ public final class ConfigWarnings {
         return lines;
     }
 
+    /** Adds a warning, which is one line that begins with the full name of its key. */
+    public void add(String warning) {
+        warnings.add(warning);
+    }
+
     /** Warns if a join token has expired. {@code key} is the full name of its key. */
     public void checkToken(JoinToken token, String key) {
         Optional<Instant> end = token.grant().joinsUntil();
@@ -109,13 +120,6 @@ public final class ConfigWarnings {
     }
 
     private void checkUnused(Values loadBalancer) {
-        if (loadBalancer.is(LoadBalancerSchema.ACME, acme -> !AcmeSchema.isOn(acme))) {
-            warnings.add(
-                    loadBalancer.path(LoadBalancerSchema.ACME)
-                            + " has no email and agree-to-terms, so certificates are ordered only if HTTPS is turned on in the console");
-        } else if (!LoadBalancerSchema.hasCertificates(loadBalancer)) {
-            unused(loadBalancer, LoadBalancerSchema.HTTPS_REDIRECT_PORT, "without certificates, nothing uses https");
-        }
         checkBalance(loadBalancer, SettingsSchema.DEFAULTS);
         List<String> ignored = LoadBalancerSchema.IGNORED.stream()
                 .filter(loadBalancer::has)
@@ -131,14 +135,11 @@ public final class ConfigWarnings {
         }
     }
 
-    /** No reason to refuse the file: then the application would stay open. */
-    private void checkLogins(Values balancer, Values owner, Key<List<Values>> filters, List<String> hosts) {
+    /** These are only warnings, because refusing the file in a reload would leave the application without its new protection. */
+    private void checkLogins(List<LoginConfig> logins, Values owner, Key<List<Values>> filters, List<String> hosts) {
         for (Values entry : owner.need(filters)) {
             if (entry.has(AuthSchema.AUTH)) {
-                LoginMisfit.among(
-                                FilterSchema.filters(entry),
-                                hosts,
-                                LoginSchema.toConfig(balancer.need(LoginSchema.LOGINS)))
+                LoginMisfit.among(FilterSchema.filters(entry), hosts, logins)
                         .forEach(line -> warnings.add(entry.path() + ": " + line));
             }
         }

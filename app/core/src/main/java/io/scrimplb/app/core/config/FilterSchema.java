@@ -42,7 +42,7 @@ public final class FilterSchema {
     /** Visible ASCII. Spaces may only be inside. */
     private static final Pattern HEADER_VALUE = Pattern.compile("[\\x21-\\x7e](?:[\\x20-\\x7e]{0,4094}[\\x21-\\x7e])?");
 
-    static final ScalarType<String> HEADER_NAME = new ScalarType<>("header name", text -> {
+    public static final ScalarType<String> HEADER_NAME = new ScalarType<>("header name", text -> {
         try {
             HeaderEdit.remove(text);
             return text;

@@ -39,8 +39,7 @@ public record LoadBalancerConfig(
         List<ApplicationDefinition> staticBackends,
         Limits limits,
         Timeouts timeouts,
-        List<LoginConfig> logins,
-        Optional<ConsoleConfig> console,
+
         List<Record> sections) {
     public LoadBalancerConfig {
         allowedListenPorts = List.copyOf(allowedListenPorts);
@@ -48,7 +47,7 @@ public record LoadBalancerConfig(
         trustedProxies = List.copyOf(trustedProxies);
         identityProxies = List.copyOf(identityProxies);
         staticBackends = List.copyOf(staticBackends);
-        logins = List.copyOf(logins);
+
         sections = List.copyOf(sections);
     }
 
@@ -61,6 +60,15 @@ public record LoadBalancerConfig(
                 limits.connectionsPerClient(),
                 limits.minDataRate(),
                 timeouts.dataRateGrace());
+    }
+
+    /** The logins that {@code auth} filters may name. */
+    public List<LoginConfig> logins() {
+        List<LoginConfig> logins = new ArrayList<>();
+        for (RoutingHints hints : sections(RoutingHints.class)) {
+            logins.addAll(hints.logins());
+        }
+        return logins;
     }
 
     /** The settings of a feature module, by the type of their record. Empty if the section is optional and absent. */

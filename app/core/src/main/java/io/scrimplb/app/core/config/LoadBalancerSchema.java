@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.core.config.ConfigSection.Place;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.model.schema.Key;
@@ -13,7 +13,6 @@ import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.ProxyOptions.Transport;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -46,57 +45,6 @@ final class LoadBalancerSchema {
 
     /** Keys of old files that have no effect any more. */
     static final List<Key<String>> IGNORED = List.of(GENERATOR, GENERATOR_TARGET, GENERATOR_STDOUT);
-
-    static final Key<Path> TLS_CHAIN = Key.of(
-            "tls-chain-location", ScalarTypes.FILE, "PEM file with the certificate and its intermediate certificates.");
-    static final Key<Path> TLS_KEY =
-            Key.of("tls-key-location", ScalarTypes.FILE, "PEM file with the private key of that certificate.");
-    static final Key<Path> CHAIN = Key.of(
-                    "chain", ScalarTypes.FILE, "PEM file with the certificate and its intermediate certificates.")
-            .mandatory();
-    static final Key<Path> KEY =
-            Key.of("key", ScalarTypes.FILE, "PEM file with the private key.").mandatory();
-    static final Key<List<Values>> CERTIFICATES = Key.of(
-            "certificates",
-            new ListType<>("certificates", ObjectType.optional(CHAIN, KEY)),
-            "More certificates. A client gets the one for the name that it asks for (SNI). The first"
-                    + " certificate of the file is the default.");
-    static final Key<Values> ACME = Key.of(
-            "acme",
-            AcmeSchema.ACME,
-            "Orders certificates automatically, from Let's Encrypt by default. A change needs a restart.");
-    static final Key<Path> STATE_DIR = Key.of(
-            "state-dir",
-            ScalarTypes.FILE,
-            "Directory for automatic certificates, the account at the authority and the last known backends."
-                    + " Each load balancer needs its own. Default: systemd's $STATE_DIRECTORY, else /var/lib/scrimplb,"
-                    + " else ~/.local/state/scrimplb. A change needs a restart.");
-    private static final ScalarType<TlsConfig.Redirect> REDIRECT_PORT = new ScalarType<>(
-            "port or off",
-            text -> text.equalsIgnoreCase("off")
-                    ? TlsConfig.Redirect.OFF
-                    : new TlsConfig.Redirect(TlsConfig.Redirect.Way.PORT, NetworkTypes.PORT.parse(text)));
-    static final Key<TlsConfig.Redirect> HTTPS_REDIRECT_PORT = Key.of(
-            "https-redirect-port",
-            REDIRECT_PORT,
-            "Port that redirects clients to https if there are certificates. Default: 80, or 8080 if port 80"
-                    + " cannot be bound. Applications that ask for this port are served at the https port instead.");
-    static final Key<List<Integer>> PLAIN_PORTS = Key.of(
-            "plain-ports",
-            new ListType<>("ports", NetworkTypes.PORT),
-            "Listen ports that stay plain HTTP even if there are certificates. Port 80 then serves the applications"
-                    + " that ask for it, and still redirects all others.");
-    static final Key<Boolean> HTTP2 = Key.of(
-                    "http2",
-                    ScalarTypes.BOOLEAN,
-                    "Whether clients may use HTTP/2. With false they use HTTP/1.1, and gRPC does not work.")
-            .defaultsTo("true");
-    static final Key<Boolean> HTTP3 = Key.of(
-                    "http3",
-                    ScalarTypes.BOOLEAN,
-                    "Whether clients may use HTTP/3. Each port with TLS then also listens on UDP: open it in the"
-                            + " firewall. Only on Linux.")
-            .defaultsTo("false");
 
     static final Key<List<PortRange>> ALLOWED_LISTEN_PORTS = Key.of(
                     "allowed-listen-ports",
@@ -219,44 +167,20 @@ final class LoadBalancerSchema {
             "Time limits.");
 
     /** The type of the object, with the sections of the feature modules. */
-    static ObjectType with(List<Key<?>> sections) {
-        List<Key<?>> keys = new ArrayList<>(List.of(
-                PUSH_PERIOD,
-                PUSH_JITTER,
-                TLS_CHAIN,
-                TLS_KEY,
-                CERTIFICATES,
-                ACME,
-                STATE_DIR,
-                HTTPS_REDIRECT_PORT,
-                PLAIN_PORTS,
-                HTTP2,
-                HTTP3,
-                ALLOWED_LISTEN_PORTS,
-                ALLOWED_DOMAINS));
+    static ObjectType with(List<ConfigSection> sections) {
+        List<Key<?>> keys = new ArrayList<>(List.of(PUSH_PERIOD, PUSH_JITTER));
+        keys.addAll(TlsSchema.keysWith(Place.CERTIFICATES.keysOf(sections)));
+        keys.addAll(List.of(ALLOWED_LISTEN_PORTS, ALLOWED_DOMAINS));
         keys.addAll(SettingsSchema.DEFAULTS);
-        keys.addAll(List.of(
-                TRANSPORT,
-                TRUSTED_PROXIES,
-                IDENTITY_PROXIES,
-                STATIC_BACKENDS,
-                LoginSchema.LOGINS,
-                ConsoleSchema.CONSOLE,
-                LIMITS,
-                TIMEOUTS));
-        keys.addAll(sections);
+        keys.addAll(List.of(TRANSPORT, TRUSTED_PROXIES, IDENTITY_PROXIES, STATIC_BACKENDS));
+        keys.addAll(Place.LOGINS.keysOf(sections));
+        keys.addAll(List.of(LIMITS, TIMEOUTS));
+        keys.addAll(Place.LOAD_BALANCER.keysOf(sections));
         keys.addAll(IGNORED);
         return new ObjectType(true, keys);
     }
 
     private LoadBalancerSchema() {}
-
-    /** Whether there are certificates or they are ordered. */
-    static boolean hasCertificates(Values values) {
-        return values.has(TLS_CHAIN)
-                || values.is(ACME, AcmeSchema::isOn)
-                || values.is(CERTIFICATES, list -> !list.isEmpty());
-    }
 
     /** The networks that a key lists, with those of its presets. */
     static List<AddressRange> networks(Values values, Key<List<List<AddressRange>>> key) {
@@ -283,12 +207,12 @@ final class LoadBalancerSchema {
 
     static LoadBalancerConfig toConfig(Values root, List<Record> sections) {
         Values values = root.need(ScrimpSchema.LOAD_BALANCER_CONFIG);
-        List<LoginConfig> logins = LoginSchema.toConfig(values.need(LoginSchema.LOGINS));
+
         List<AddressRange> identityProxies = networks(values, IDENTITY_PROXIES);
         return new LoadBalancerConfig(
                 values.need(PUSH_PERIOD),
                 values.need(PUSH_JITTER),
-                tls(values),
+                TlsSchema.toConfig(values, sections),
                 values.need(ALLOWED_LISTEN_PORTS),
                 values.need(ALLOWED_DOMAINS),
                 new ApplicationDefaults(values.written(SettingsSchema.DEFAULTS)),
@@ -301,25 +225,7 @@ final class LoadBalancerSchema {
                         .toList(),
                 values.need(LIMITS).to(LoadBalancerConfig.Limits.class),
                 values.need(TIMEOUTS).to(LoadBalancerConfig.Timeouts.class),
-                logins,
-                values.find(ConsoleSchema.CONSOLE).map(console -> ConsoleSchema.toConfig(console, logins)),
                 sections);
-    }
-
-    private static TlsConfig tls(Values values) {
-        List<TlsConfig.Certificate> certificates = new ArrayList<>();
-        if (values.has(TLS_CHAIN)) {
-            certificates.add(new TlsConfig.Certificate(values.need(TLS_CHAIN), values.need(TLS_KEY)));
-        }
-        values.need(CERTIFICATES).forEach(each -> certificates.add(each.to(TlsConfig.Certificate.class)));
-        return new TlsConfig(
-                certificates,
-                values.find(ACME).map(AcmeSchema::toConfig).orElse(AcmeSchema.OFF),
-                values.find(STATE_DIR),
-                values.find(HTTPS_REDIRECT_PORT).orElse(TlsConfig.Redirect.DEFAULT),
-                values.need(PLAIN_PORTS),
-                values.need(HTTP2),
-                values.need(HTTP3));
     }
 
     static ApplicationDefinition staticBackend(Values values) {

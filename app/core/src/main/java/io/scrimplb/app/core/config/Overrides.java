@@ -43,7 +43,7 @@ public record Overrides(
     private static final ValueOrigin JOIN = new ValueOrigin.Flag("--join");
     private static final ValueOrigin APP = new ValueOrigin.Flag("--app");
     private static final ValueOrigin ADMIN = new ValueOrigin.Flag("--admin-address");
-    private static final ValueOrigin ACME = new ValueOrigin.Flag("--acme");
+
     private static final ValueOrigin TUNNEL = new ValueOrigin.Flag("--tunnel");
 
     public Overrides {
@@ -128,16 +128,6 @@ public record Overrides(
                     Mapping.of(JOIN, Map.of(ProviderSchema.ADDRESSES.name(), addresses)));
         }
         Map<String, ConfigNode> balancer = valuesFor(schema.sections(Role.LOAD_BALANCER));
-        acme.ifPresent(email -> {
-            Mapping keys = Mapping.of(
-                    ACME,
-                    Map.of(
-                            AcmeSchema.EMAIL.name(),
-                            Scalar.of(ACME, email),
-                            AcmeSchema.TERMS.name(),
-                            Scalar.of(ACME, "true")));
-            balancer.put(LoadBalancerSchema.ACME.name(), keys);
-        });
         if (!balancer.isEmpty()) {
             ValueOrigin origin = balancer.values().iterator().next().origin();
             values.put(ScrimpSchema.LOAD_BALANCER_CONFIG.name(), Mapping.of(origin, balancer));

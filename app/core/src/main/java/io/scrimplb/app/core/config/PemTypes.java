@@ -18,15 +18,15 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 
 /** Types for keys that name a PEM file and need its content. */
-final class PemTypes {
+public final class PemTypes {
     /**
      * Certificates of authorities.
      *
      * @param pem the certificates only. They are sent to the load balancers, which do not have the file.
      */
-    record Authorities(Path file, String pem) {}
+    public record Authorities(Path file, String pem) {}
 
-    static final ScalarType<Authorities> AUTHORITIES = new ScalarType<>("PEM file", text -> {
+    public static final ScalarType<Authorities> AUTHORITIES = new ScalarType<>("PEM file", text -> {
         Path file = ScalarTypes.FILE.parse(text);
         try (InputStream in = Files.newInputStream(file)) {
             String pem = Pem.of(CertificateChains.read(in.readNBytes(Pem.MAX_BYTES + 1)));

@@ -29,7 +29,7 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
 
     /** The common keys of {@code load-balancer-config} that a load balancer reads only at its start. */
     private static final List<String> FIXED =
-            List.of("push-period", "push-jitter", "acme", "state-dir", "transport", "limits.memory");
+            List.of("push-period", "push-jitter", "state-dir", "transport", "limits.memory");
 
     public Reload {
         errors = List.copyOf(errors);

@@ -122,7 +122,7 @@ public final class SharedConfigReader {
         ValueOrigin origin = new ValueOrigin.Document(kind + "/" + name);
         ProblemList found = new ProblemList();
         boolean acme = kind.equals(DocumentSchema.DEFAULTS) && name.equals(ACME);
-        ObjectType type = acme ? AcmeSchema.ACCOUNT : DocumentSchema.KINDS.get(kind);
+        ObjectType type = acme ? TlsSchema.ACCOUNT : DocumentSchema.KINDS.get(kind);
         if (type == null) {
             String hint = Suggestion.hint(kind, DocumentSchema.KINDS.keySet());
             found.add(
@@ -163,8 +163,8 @@ public final class SharedConfigReader {
             case DocumentSchema.MEMBERS -> members.put(name, state(values));
             case DocumentSchema.DEFAULTS -> {
                 if (name.equals(ACME)) {
-                    new TlsChecks(found).checkAccount(values);
-                    acmeEmail = values.find(AcmeSchema.EMAIL).filter(valid -> found.isEmpty());
+                    TlsSchema.checkAccount(values, found);
+                    acmeEmail = values.find(TlsSchema.ACCOUNT_EMAIL).filter(valid -> found.isEmpty());
                 } else {
                     checks.checkSettings(values, SettingsSchema.FILTERS);
                     defaults = settings(values, SettingsSchema.DEFAULTS, !found.isEmpty());

@@ -9,7 +9,7 @@ import java.util.Optional;
  * TLS towards clients.
  *
  * @param certificates certificates in files; the first one is the default
- * @param ordering how certificates are ordered, if they are
+ * @param ordering whether and where certificates are ordered automatically
  * @param stateDirectory where ordered certificates are stored; empty for the default
  * @param redirect port that redirects to https
  * @param plainPorts listen ports with plain HTTP even if there are certificates
@@ -18,7 +18,7 @@ import java.util.Optional;
  */
 public record TlsConfig(
         List<Certificate> certificates,
-        AcmeConfig ordering,
+        Ordering ordering,
         Optional<Path> stateDirectory,
         Redirect redirect,
         List<Integer> plainPorts,
@@ -31,30 +31,40 @@ public record TlsConfig(
 
     /** Whether there are certificates or they are ordered. Listeners then use TLS. */
     public boolean on() {
-        return !certificates.isEmpty() || acme().isPresent();
+        return !certificates.isEmpty() || ordersCertificates();
     }
 
-    /** Empty unless certificates are ordered automatically. */
-    public Optional<AcmeConfig> acme() {
-        return Optional.of(ordering).filter(AcmeConfig::agreeToTerms);
+    public boolean ordersCertificates() {
+        return ordering.email().isPresent();
     }
 
     /** A copy that orders certificates if the document {@code defaults/acme} says so. */
     public TlsConfig with(SharedConfig shared) {
-        return shared.acmeEmail()
-                .map(email -> new TlsConfig(
-                        certificates, ordering.orderedBy(email), stateDirectory, redirect, plainPorts, http2, http3))
-                .orElse(this);
+        if (shared.acmeEmail().isEmpty()) {
+            return this;
+        }
+        Ordering on = new Ordering(shared.acmeEmail(), ordering.authorityHost());
+        return new TlsConfig(certificates, on, stateDirectory, redirect, plainPorts, http2, http3);
     }
 
-    /** A copy with the ACME settings and the state directory of another configuration. */
-    public TlsConfig withAcmeOf(TlsConfig other) {
+    /** A copy with the ordering and the state directory of another configuration. */
+    public TlsConfig withOrderingOf(TlsConfig other) {
         return new TlsConfig(certificates, other.ordering, other.stateDirectory, redirect, plainPorts, http2, http3);
     }
 
     /** Directory for everything that has to survive a restart. */
     public Path statePath() {
         return stateDirectory.orElseGet(StateDirectory::usual);
+    }
+
+    /**
+     * What all modules may know about automatic certificates.
+     *
+     * @param email the contact address for the certificate authority; empty while no certificates are ordered
+     * @param authorityHost empty for Let's Encrypt
+     */
+    public record Ordering(Optional<String> email, Optional<String> authorityHost) {
+        static final Ordering OFF = new Ordering(Optional.empty(), Optional.empty());
     }
 
     /**

@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.dnsprovider;
 
-import io.scrimplb.app.core.config.AcmeConfig;
+import io.scrimplb.app.core.config.DnsProvider;
 import io.scrimplb.app.core.dnsprovider.DnsLookups.Answer;
 import io.scrimplb.app.model.schema.HostPort;
 import java.io.IOException;
@@ -39,6 +39,15 @@ public final class ChallengeDns {
     private static final int MAX_ALIASES = 8;
     private static final int MAX_NAME_SERVERS = 13;
 
+    /**
+     * Where the records of DNS-01 are created.
+     *
+     * @param provider empty for the name servers of this cluster
+     * @param zone the zone of all records below this name; the zones of other records are looked up
+     * @param resolvers empty for those of the system
+     */
+    public record Settings(Optional<DnsProvider> provider, Optional<String> zone, List<HostPort> resolvers) {}
+
     /** Time, which tests simulate. */
     interface Time {
         default long nanos() {
@@ -57,7 +66,7 @@ public final class ChallengeDns {
     private final Time time;
 
     /** @param ownServers the name servers of this cluster; not called before the first challenge */
-    public static ChallengeDns of(AcmeConfig.Dns config, Supplier<TxtStore> ownServers) {
+    public static ChallengeDns of(Settings config, Supplier<TxtStore> ownServers) {
         Optional<TxtStore> provider = config.provider().map(ProviderStore::open);
         Supplier<List<HostPort>> resolvers = () ->
                 config.resolvers().isEmpty() ? DnsLookups.resolversIn(Path.of("/etc/resolv.conf")) : config.resolvers();

@@ -47,7 +47,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class PostgresStore implements ConfigStore {
     public static final Descriptor CONFIG_WAY = new Descriptor(
-            "scrimp_config_way", "1 for the way by which changes of the database arrive now. Only with PostgreSQL.");
+            "scrimp_config_way",
+            "How configuration changes reach this load balancer: push (the database notifies it), pull (it polls the database), cluster (another load balancer forwards them) or copy (none arrive, so it uses its last copy). The current way has the value 1, and the others 0. Only with PostgreSQL.");
     public static final Descriptor CONFIG_SERIAL = new Descriptor(
             "scrimp_config_serial",
             "Serial of the latest change of the database that is in force. Only with PostgreSQL.");

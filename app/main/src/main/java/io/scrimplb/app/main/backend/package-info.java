@@ -1,5 +1,5 @@
 /**
- * The role {@code backend}. {@link io.scrimplb.app.main.backend.Backend} lists its features.
+ * The role {@code backend}. {@link io.scrimplb.app.main.backend.Backend} assembles it from the feature modules.
  */
 @NullMarked
 package io.scrimplb.app.main.backend;

@@ -5,9 +5,9 @@ import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.config.AcmeConfig;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.StaticBackendLimit;
+import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.process.jvm.MemoryPlan;
 import io.scrimplb.membership.Role;
 import java.util.Optional;
@@ -56,7 +56,7 @@ record RoleCommands(CommandContext context) {
             LoadedConfig config = context.loader().load(flags.request(Optional.of(Role.LOAD_BALANCER)));
             context.logWarnings(config);
             if (flags.hasAcme()) {
-                config.config().loadBalancer().tls().acme().ifPresent(RoleCommands::logTerms);
+                logTerms(config.config().loadBalancer().tls().ordering());
             }
             StaticBackendLimit.check(config);
             checkHeap(config.config().loadBalancer().limits().memory());
@@ -99,12 +99,12 @@ record RoleCommands(CommandContext context) {
         return CommandSpecs.runs(spec, () -> context.roles().runDemo());
     }
 
-    private static void logTerms(AcmeConfig acme) {
+    private static void logTerms(TlsConfig.Ordering ordering) {
         LoggerFactory.getLogger(RoleCommands.class)
                 .info(
                         "with --acme you accept the terms of {}",
-                        acme.directory()
-                                .map(url -> "the authority at " + url.getHost())
+                        ordering.authorityHost()
+                                .map(host -> "the authority at " + host)
                                 .orElse("Let's Encrypt: https://letsencrypt.org/repository/"));
     }
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.acme.order.AcmeBalancers.LoadBalancer;
-import io.scrimplb.app.core.config.AcmeConfig;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.testing.Part;

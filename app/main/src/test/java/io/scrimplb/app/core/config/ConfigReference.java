@@ -62,7 +62,7 @@ final class ConfigReference {
 
     private void loadBalancer() {
         List<Key<?>> keys =
-                new ArrayList<>(LoadBalancerSchema.with(ScrimpModules.schema().keys(Role.LOAD_BALANCER))
+                new ArrayList<>(LoadBalancerSchema.with(ScrimpModules.schema().sections(Role.LOAD_BALANCER))
                         .keys());
         keys.removeAll(LoadBalancerSchema.IGNORED);
         keys.removeIf(key -> SettingsSchema.DEFAULTS.contains(key) && !key.equals(SettingsSchema.FILTERS));

@@ -153,7 +153,7 @@ class SampleFilesTest {
         assertThat(config.admin().addressFor(Role.BACKEND)).contains(new HostPort("127.0.0.1", 9494));
         LoadBalancerConfig balancer = config.loadBalancer();
         assertThat(balancer.tls().certificates()).hasSize(2);
-        assertThat(balancer.tls().acme().orElseThrow().agreeToTerms()).isTrue();
+        assertThat(balancer.tls().ordersCertificates()).isTrue();
         assertThat(balancer.tls().redirect()).isEqualTo(new TlsConfig.Redirect(TlsConfig.Redirect.Way.PORT, 80));
         assertThat(balancer.tls().plainPorts()).containsExactly(8080);
         assertThat(balancer.allowedListenPorts())

@@ -1,6 +1,6 @@
 package io.scrimplb.app.monitoring.accesslog;
 
-import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.RequestSeverity;
@@ -147,7 +147,7 @@ public final class RequestSampler {
     @Nullable
     AccessLog receiver(@Nullable String application, RequestSeverity severity, boolean chosen) {
         // An open console asks all the time.
-        if (severity == RequestSeverity.NONE && (!chosen || ConsoleConfig.UPSTREAM.equals(application))) {
+        if (severity == RequestSeverity.NONE && (!chosen || RoutingHints.CONSOLE_UPSTREAM.equals(application))) {
             return null;
         }
         Kind kind = severity == RequestSeverity.NONE ? ordinary : severity == RequestSeverity.SLOW ? slow : failed;

@@ -25,7 +25,8 @@ public final class LoadBalancerMetrics {
     private static final Descriptor MAINTENANCE = new Descriptor(
             "scrimp_maintenance", "1 for an application that is closed for maintenance. Others have no series.");
     private static final Descriptor BUFFER_MEMORY = new Descriptor(
-            "scrimp_buffer_memory_bytes", "Memory for network buffers, including what is kept for later.");
+            "scrimp_buffer_memory_bytes",
+            "Memory that is allocated for network buffers. It includes idle buffers that are pooled for reuse, so it stays high after a burst of traffic.");
     private static final Descriptor BUFFERS_WAITING = new Descriptor(
             "scrimp_buffers_waiting_bytes", "Memory of network buffers that wait for slow clients and applications.");
     private static final Descriptor MEMORY_BUDGET_USED = new Descriptor(

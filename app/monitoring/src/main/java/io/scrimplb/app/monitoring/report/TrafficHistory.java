@@ -2,7 +2,7 @@ package io.scrimplb.app.monitoring.report;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.routing.traffic.TrafficSample;
 import io.scrimplb.app.routing.traffic.TrafficStats;
 import io.scrimplb.proxy.telemetry.RequestCounters;
@@ -129,10 +129,11 @@ public final class TrafficHistory {
         Map<String, Usage> served = meter.take();
         // The bytes of an open console are paid for, but its requests would drown those of a quiet site.
         served.computeIfPresent(
-                ConsoleConfig.UPSTREAM, (name, usage) -> new Usage(0, 0, usage.bytesIn(), usage.bytesOut(), 0, 0));
+                RoutingHints.CONSOLE_UPSTREAM,
+                (name, usage) -> new Usage(0, 0, usage.bytesIn(), usage.bytesOut(), 0, 0));
         served.values().stream().reduce(Usage::plus).ifPresent(sum -> served.put(UsageLedger.TOTAL, sum));
         served.remove(RequestCounters.NO_APPLICATION);
-        served.remove(ConsoleConfig.UPSTREAM);
+        served.remove(RoutingHints.CONSOLE_UPSTREAM);
         return served;
     }
 
@@ -151,7 +152,7 @@ public final class TrafficHistory {
         used.addAll(applications.keySet());
         TrafficSample sample = new TrafficSample(traffic, nowNanos, used::contains);
         Map<String, TrafficStats> figures = sample.all();
-        figures.remove(ConsoleConfig.UPSTREAM);
+        figures.remove(RoutingHints.CONSOLE_UPSTREAM);
         recent = figures.values().stream().reduce(new TrafficStats(), TrafficStats::add);
         figures.remove(RequestCounters.NO_APPLICATION);
         int steps =

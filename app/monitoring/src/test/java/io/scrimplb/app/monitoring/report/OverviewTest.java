@@ -7,7 +7,7 @@ import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Caller;
 import io.scrimplb.app.core.admin.Reply;
-import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.process.Problem;
@@ -245,9 +245,9 @@ final class OverviewTest {
 
     @Test
     void theConsoleItselfShowsOnlyInTheBytesAndWithItsFailures() throws IOException {
-        asked.serve(ConsoleConfig.UPSTREAM, 5, 0, 11);
-        log(ConsoleConfig.UPSTREAM, "/api/v1/overview", 200);
-        log(ConsoleConfig.UPSTREAM, "/api/v1/failing", 500);
+        asked.serve(RoutingHints.CONSOLE_UPSTREAM, 5, 0, 11);
+        log(RoutingHints.CONSOLE_UPSTREAM, "/api/v1/overview", 200);
+        log(RoutingHints.CONSOLE_UPSTREAM, "/api/v1/failing", 500);
         sample();
 
         JsonNode totals = overview.page(HistorySpan.DAY, "", 0, 0).path("totals");

@@ -137,7 +137,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
 
     /** The settings for TLS that are in force, from the file and from {@code defaults/acme}. */
     public TlsConfig tls() {
-        return loaded.config().loadBalancer().tls().withAcmeOf(startedTls).with(shared());
+        return loaded.config().loadBalancer().tls().withOrderingOf(startedTls).with(shared());
     }
 
     /** The configuration file with environment and flags. */

@@ -570,7 +570,7 @@ public final class BalancerCore {
     }
 
     private boolean ordersCertificates() {
-        return config.tls().acme().isPresent();
+        return config.tls().ordersCertificates();
     }
 
     private List<String> certificatesNotReady() {

@@ -17,6 +17,7 @@ import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.status.ClusterMetrics;
 import io.scrimplb.app.routing.status.SeedStatus;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Membership;

@@ -1,7 +1,6 @@
 package io.scrimplb.app.routing.balancer;
 
 import io.scrimplb.app.core.certificates.CertificateFile;
-import io.scrimplb.app.core.config.ConsoleConfig;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.core.config.SharedConfig;
@@ -35,12 +34,14 @@ final class ConfigMapper {
             ListenDefaults listen,
             Set<InetSocketAddress> own,
             SharedConfig shared) {
-        TlsConfig tls = config.tls().withAcmeOf(started).with(shared);
+        TlsConfig tls = config.tls().withOrderingOf(started).with(shared);
         Map<String, Set<String>> scaled = new HashMap<>();
         Optional<InetSocketAddress> nameServer = Optional.empty();
+        Optional<String> consoleDomain = Optional.empty();
         for (RoutingHints hints : config.sections(RoutingHints.class)) {
             scaled.putAll(hints.scaledApplications());
             nameServer = nameServer.or(hints::nameServer);
+            consoleDomain = consoleDomain.or(hints::consoleDomain);
         }
         ClaimPolicy claims = new ClaimPolicy(
                 config.allowedListenPorts(),
@@ -49,7 +50,7 @@ final class ConfigMapper {
                 config.defaults().with(shared),
                 tls(tls, listen),
                 new ApplicationNames(shared.owners(), scaled),
-                config.console().flatMap(ConsoleConfig::domain));
+                consoleDomain);
         RegistryPolicy.Forwarding forwarding = new RegistryPolicy.Forwarding(
                 listen.address(),
                 config.limitSpec(),

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.balancer;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.store.StoreException;
@@ -14,7 +15,6 @@ import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.proxy.spec.EndpointSpec;
-import java.net.URI;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -118,15 +118,14 @@ record DocumentPreview(LoadBalancerConfig file, ControlLoop control) {
         if (old.acmeEmail().equals(next.acmeEmail())) {
             return Effects.NONE;
         }
-        return file.tls()
-                .with(next)
-                .acme()
-                .map(acme -> new Effects(
-                        List.of(),
-                        List.of("certificates are ordered for " + acme.email() + " at "
-                                + acme.directory().map(URI::getHost).orElse("Let's Encrypt")),
-                        false))
-                .orElseGet(
-                        () -> new Effects(List.of("certificates are no longer ordered or renewed"), List.of(), false));
+        TlsConfig.Ordering ordering = file.tls().with(next).ordering();
+        if (ordering.email().isEmpty()) {
+            return new Effects(List.of("certificates are no longer ordered or renewed"), List.of(), false);
+        }
+        String authority = ordering.authorityHost().orElse("Let's Encrypt");
+        return new Effects(
+                List.of(),
+                List.of("certificates are ordered for " + ordering.email().get() + " at " + authority),
+                false);
     }
 }

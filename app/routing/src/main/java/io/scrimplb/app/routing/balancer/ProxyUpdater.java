@@ -9,6 +9,7 @@ import io.scrimplb.app.routing.control.ControlOutput;
 import io.scrimplb.app.routing.registry.MemberChange;
 import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.app.routing.registry.TunnelLabels;
+import io.scrimplb.app.routing.status.ClusterMetrics;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.spec.ProxySpec;

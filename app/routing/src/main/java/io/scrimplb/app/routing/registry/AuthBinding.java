@@ -1,11 +1,11 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.ApplicationSettings;
-import io.scrimplb.app.core.config.LoginMisfit;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.model.application.AuthGuardSpec;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.model.application.LoginMisfit;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ConditionalSpec;

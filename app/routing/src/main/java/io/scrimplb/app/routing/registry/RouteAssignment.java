@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.PassthroughSpec;
@@ -149,7 +149,7 @@ final class RouteAssignment {
             }
         });
         if (policy.servesConsole()) {
-            add(own, new RouteSpec(Integer.toString(own), host, ROOT, ConsoleConfig.UPSTREAM));
+            add(own, new RouteSpec(Integer.toString(own), host, ROOT, RoutingHints.CONSOLE_UPSTREAM));
             decryptedForTrusted.add(host);
         }
     }

@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Effects;
@@ -194,13 +194,13 @@ public final class RouteChanges {
     private static boolean isLive(@Nullable UpstreamSpec upstream) {
         return upstream != null
                 && (!upstream.endpoints().isEmpty()
-                        || upstream.name().equals(ConsoleConfig.UPSTREAM)
+                        || upstream.name().equals(RoutingHints.CONSOLE_UPSTREAM)
                         || upstream.filters().stream()
                                 .anyMatch(filter -> filter instanceof RespondSpec respond && respond.status() < 500));
     }
 
     private static String called(Target target) {
-        return target.application().equals(ConsoleConfig.UPSTREAM) ? "the console" : target.application();
+        return target.application().equals(RoutingHints.CONSOLE_UPSTREAM) ? "the console" : target.application();
     }
 
     private void compareApplication(UpstreamSpec old) {

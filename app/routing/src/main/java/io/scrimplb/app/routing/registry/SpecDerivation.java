@@ -3,7 +3,7 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.core.certificates.TlsMaterial;
 import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.app.core.config.ApplicationSettings;
-import io.scrimplb.app.core.config.ConsoleConfig;
+import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.model.application.AuthSpec;
@@ -184,7 +184,7 @@ final class SpecDerivation {
         ClaimPolicy claims = policy.claims();
         if (claims.servesConsole()) {
             upstreams.add(UpstreamSpec.local(
-                    ConsoleConfig.UPSTREAM,
+                    RoutingHints.CONSOLE_UPSTREAM,
                     claims.defaults().settings().filters().stream()
                             .filter(one ->
                                     one.unconditional() instanceof AllowSpec || one.unconditional() instanceof DenySpec)

@@ -6,7 +6,6 @@ import io.scrimplb.app.core.admin.ApiTokenKey;
 import io.scrimplb.app.core.admin.ApiTokens;
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.config.ClusterConfig;
-import io.scrimplb.app.core.config.ConsoleConfig;
 import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
@@ -120,7 +119,7 @@ public final class AccessControl implements Feature, ApiTokens {
         });
     }
 
-    /** @param rules as {@link ConsoleConfig#sessionTime}, by the present configuration; must not block */
+    /** @param rules returns how long the sessions of a rule last, or nothing if the configuration no longer has the rule; must not block */
     public ConsoleSessions sessions(Function<String, Optional<Duration>> rules) {
         directory.useRules(rules);
         return new ConsoleSessions(store, this);

@@ -3,7 +3,6 @@ package io.scrimplb.app.core.store.credentials;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.ApiToken;
 import io.scrimplb.app.core.certificates.JdkCrypto;
-import io.scrimplb.app.core.config.ConsoleConfig;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.store.credentials.AccessControl.RefusedException;
 import io.scrimplb.app.core.store.credentials.CredentialTable.Change;
@@ -25,6 +24,9 @@ import java.util.concurrent.CompletableFuture;
  * Thread-safe; nothing blocks. The futures fail with a {@link RefusedException} if the cluster has no secret, or the list no room.
  */
 public final class ConsoleSessions {
+    /** How long a session lasts that began with a link or a password. */
+    public static final Duration SESSION_TIME = Duration.ofDays(7);
+
     /** Enough to get a link to a phone, or to open an SSH tunnel. */
     static final Duration TICKET_TIME = Duration.ofMinutes(10);
 
@@ -35,6 +37,13 @@ public final class ConsoleSessions {
     static final int MAX_LINES_OF_USER = 100;
 
     private static final int RANDOM_BYTES = 16;
+
+    /**
+     * Somebody who may have a session.
+     *
+     * @param rule stands for the entry of the file that allows it; empty for the link of {@code scrimp console}
+     */
+    public record User(String name, boolean isOperator, String rule) {}
 
     /** A ticket, or the token of a session. */
     public record Issued(String text, Instant expires) {}
@@ -55,7 +64,7 @@ public final class ConsoleSessions {
     }
 
     /** Makes a ticket. It is done when the other load balancers know it. */
-    public CompletableFuture<Issued> ticket(ConsoleConfig.User user) {
+    public CompletableFuture<Issued> ticket(User user) {
         return store.update(() -> {
             var ticket = new Issued(random(), store.now().plus(TICKET_TIME).truncatedTo(ChronoUnit.SECONDS));
             return write(id(ticket.text()), Kind.TICKET, user, "", ticket.expires())
@@ -72,9 +81,7 @@ public final class ConsoleSessions {
                 ? none
                 : store.update(() -> liveTicket(id)
                         .map(line -> start(
-                                new ConsoleConfig.User(
-                                        line.name(), line.role().equals(Access.OPERATE.role()), line.rule()),
-                                id))
+                                new User(line.name(), line.role().equals(Access.OPERATE.role()), line.rule()), id))
                         .orElse(none));
     }
 
@@ -84,11 +91,11 @@ public final class ConsoleSessions {
     }
 
     /** Begins a session. Empty if the user's rule is gone. */
-    public CompletableFuture<Optional<Issued>> begin(ConsoleConfig.User user) {
+    public CompletableFuture<Optional<Issued>> begin(User user) {
         return store.update(() -> start(user, ""));
     }
 
-    private CompletableFuture<Optional<Issued>> start(ConsoleConfig.User user, String ticket) {
+    private CompletableFuture<Optional<Issued>> start(User user, String ticket) {
         // Fails with the reason if there is no key.
         var unused = access.secret();
         Duration time = access.directory().sessionTime(user.rule()).orElse(Duration.ZERO);
@@ -115,8 +122,7 @@ public final class ConsoleSessions {
                 .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty())));
     }
 
-    private CompletableFuture<Replication> write(
-            String id, Kind kind, ConsoleConfig.User user, String parent, Instant end) {
+    private CompletableFuture<Replication> write(String id, Kind kind, User user, String parent, Instant end) {
         boolean link = user.rule().isEmpty();
         Instant forgotten = store.now().minus(CredentialTable.KEEP_SESSIONS);
         List<IssuedCredential> alike = table.all().stream()
@@ -146,7 +152,7 @@ public final class ConsoleSessions {
                 user.rule())));
     }
 
-    private static Access role(ConsoleConfig.User user) {
+    private static Access role(User user) {
         return user.isOperator() ? Access.OPERATE : Access.READ;
     }
 

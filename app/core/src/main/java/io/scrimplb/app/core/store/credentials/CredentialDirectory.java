@@ -2,7 +2,6 @@ package io.scrimplb.app.core.store.credentials;
 
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.cluster.Enrollment;
-import io.scrimplb.app.core.config.ConsoleConfig;
 import io.scrimplb.app.core.store.credentials.AccessControl.RefusedException;
 import io.scrimplb.app.core.store.credentials.IssuedCredential.Kind;
 import io.scrimplb.app.model.schema.QuotedText;
@@ -59,7 +58,7 @@ public final class CredentialDirectory {
 
     /** How long the sessions of a rule last; empty if the configuration does not have it. */
     Optional<Duration> sessionTime(String rule) {
-        return rule.isEmpty() ? Optional.of(ConsoleConfig.SESSION_TIME) : rules.apply(rule);
+        return rule.isEmpty() ? Optional.of(ConsoleSessions.SESSION_TIME) : rules.apply(rule);
     }
 
     /** Whether a line is a ticket that can be used, or a session that goes on. */

@@ -3,7 +3,6 @@ package io.scrimplb.app.core.store.credentials;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.scrimplb.app.core.config.ConsoleConfig;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
@@ -22,7 +21,7 @@ import java.util.Optional;
  * @param authority fingerprint of the secret under which it was issued
  * @param parent id of the invitation or token with which a machine has enrolled, or of the ticket of a session; else empty
  * @param expires empty if it does not
- * @param rule of a ticket or session, as in {@link ConsoleConfig.User}; else empty
+ * @param rule of a ticket or session, as in {@link ConsoleSessions.User}; else empty
  */
 public record IssuedCredential(
         String id,

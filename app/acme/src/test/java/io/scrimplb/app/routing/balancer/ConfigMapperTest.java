@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.balancer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.acme.config.AcmeSchema;
 import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.ConfigSchema;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
@@ -30,7 +31,7 @@ class ConfigMapperTest {
 
     private LoadBalancerConfig config(String keys) throws Exception {
         Path file = Files.writeString(directory.resolve("lb.json"), "{\"load-balancer-config\": {" + keys + "}}");
-        return new ConfigLoader(new ConfigSchema(List.of()), Map.of(), List.of())
+        return new ConfigLoader(new ConfigSchema(List.of(new AcmeSchema())), Map.of(), List.of())
                 .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE))
                 .config()
                 .loadBalancer();

@@ -1,6 +1,5 @@
-package io.scrimplb.app.main.backend;
+package io.scrimplb.app.routing.backend;
 
-import io.scrimplb.app.agent.announce.Announcer;
 import io.scrimplb.app.core.cluster.AddressWatcher;
 import io.scrimplb.app.core.cluster.BrokenLinks;
 import io.scrimplb.app.core.cluster.ClusterAddress;
@@ -13,10 +12,8 @@ import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.app.core.process.Version;
-import io.scrimplb.app.routing.balancer.ClusterMetrics;
 import io.scrimplb.app.routing.registry.MemberEvent;
-import io.scrimplb.membership.Announcement;
+import io.scrimplb.app.routing.status.ClusterMetrics;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
@@ -31,7 +28,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /** How a backend takes part in its cluster. It joins in the background, however long that takes. Thread-safe. */
-final class BackendMembership implements Feature, MembershipEvents, Announcer.Audience {
+public final class BackendMembership implements Feature, MembershipEvents {
     private final LoadedConfig loaded;
     private final ClusterIdentity identity;
     private final CredentialRenewal renewal;
@@ -75,28 +72,22 @@ final class BackendMembership implements Feature, MembershipEvents, Announcer.Au
     }
 
     /** Only after {@link #open}. */
-    KnownSeeds seeds() {
+    public KnownSeeds seeds() {
         return seeds.orElseThrow();
     }
 
     /** Empty before {@link #start}. */
-    @Override
     public Optional<Membership> membership() {
         return membership;
     }
 
     /** Only after {@link #start}. */
-    Membership joined() {
+    public Membership joined() {
         return membership.orElseThrow();
     }
 
-    @Override
-    public void announce(Announcement announcement, Announcement located) {
-        joined().announce(located.by(Version.current()));
-    }
-
     /** Passes on each new address of this host. Only after {@link #start}. */
-    void watchAddress(Consumer<InetAddress> moved) {
+    public void watchAddress(Consumer<InetAddress> moved) {
         // Behind a tunnel, nobody needs this host's address.
         addressWatcher = ClusterAddress.search(loaded.config())
                 .filter(search -> loaded.config().tunnel() != TunnelMode.ON)

@@ -1,5 +1,7 @@
-package io.scrimplb.app.core.config;
+package io.scrimplb.app.access.config;
 
+import io.scrimplb.app.core.config.AuthSchema;
+import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.Key;
@@ -19,7 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /** The keys of {@code console}. */
-final class ConsoleSchema {
+public final class ConsoleSchema implements ConfigSection {
     private static final ScalarType<String> USER = new ScalarType<>("user name", text -> {
         if (text.matches("[\\p{L}\\p{N}][\\p{L}\\p{N}._@+-]{0,63}")) {
             return text;
@@ -27,48 +29,66 @@ final class ConsoleSchema {
         throw new BadValueException("is not a user name; use up to 64 letters, digits and . _ @ + -");
     });
 
-    static final Key<String> DOMAIN = Key.of(
+    private static final Key<String> DOMAIN = Key.of(
             "domain",
             NetworkTypes.EXACT_DOMAIN,
             "Serves the console and the API at this domain, by HTTPS and behind a login. No application can have it.");
 
-    static final Key<String> LOGIN = Key.of(
+    private static final Key<String> LOGIN = Key.of(
             "login",
             ScalarTypes.NAME,
             "Name of one of the logins, for emails and groups. Its domains must cover domain.");
 
-    static final Key<Map<String, String>> USERS = Key.of(
+    private static final Key<Map<String, String>> USERS = Key.of(
                     "users",
                     new MapType<>("names and hashes", USER, AuthSchema.HASH),
                     "Users with the bcrypt hashes of their passwords, from 'scrimp hash-password'.")
             .masked();
 
-    static final Key<List<String>> EMAILS = Key.of(
+    private static final Key<List<String>> EMAILS = Key.of(
             "emails",
             new ListType<>("addresses and domains", AuthSchema.EMAIL),
             "Addresses of users of the login. @example.com stands for all of that domain, and * for everybody whom the login knows.");
 
-    static final Key<List<String>> GROUPS = Key.of(
+    private static final Key<List<String>> GROUPS = Key.of(
             "groups",
             new ListType<>("groups", ScalarTypes.TEXT),
             "Groups of users of the login. A user needs one of the emails, or one of the groups.");
 
     private static final ObjectType PEOPLE = ObjectType.optional(USERS, EMAILS, GROUPS);
 
-    static final Key<Values> OPERATORS = Key.of(
+    private static final Key<Values> OPERATORS = Key.of(
             "operators", PEOPLE, "Who may change everything, invite machines and add applications of this machine.");
 
-    static final Key<Values> VIEWERS = Key.of("viewers", PEOPLE, "Who may see everything, and change nothing.");
+    private static final Key<Values> VIEWERS = Key.of("viewers", PEOPLE, "Who may see everything, and change nothing.");
 
-    static final Key<Values> CONSOLE = Key.of(
+    private static final Key<Values> CONSOLE = Key.of(
             "console",
             ObjectType.optional(DOMAIN, LOGIN, OPERATORS, VIEWERS),
             "Where the console is served besides the admin address, and who may log in. Should be the same on all load balancers.");
 
-    private ConsoleSchema() {}
+    @Override
+    public Key<Values> key() {
+        return CONSOLE;
+    }
 
-    /** @param console without problems, like the logins */
-    static void check(Values console, List<LoginConfig> logins, ProblemList problems) {
+    @Override
+    public Place place() {
+        return Place.LOGINS;
+    }
+
+    @Override
+    public boolean isReloadable() {
+        return true;
+    }
+
+    @Override
+    public void check(Values console, Values root, ProblemList problems) {
+        // These checks convert the logins and the roles, which needs valid values.
+        if (!problems.isEmpty()) {
+            return;
+        }
+        List<LoginConfig> logins = LoginSchema.logins(root);
         List<ConsoleConfig.People> roles = roles(console);
         Set<String> names = new HashSet<>();
         roles.stream()
@@ -113,7 +133,7 @@ final class ConsoleSchema {
 
     private static Optional<LoginConfig> login(Values console, List<LoginConfig> logins) {
         return logins.stream()
-                .filter(one -> console.is(LOGIN, one.name()::equals))
+                .filter(login -> console.is(LOGIN, login.name()::equals))
                 .findFirst();
     }
 
@@ -127,7 +147,8 @@ final class ConsoleSchema {
         return roles;
     }
 
-    static ConsoleConfig toConfig(Values console, List<LoginConfig> logins) {
-        return new ConsoleConfig(console.find(DOMAIN), login(console, logins), roles(console));
+    @Override
+    public ConsoleConfig toConfig(Values console, Values root) {
+        return ConsoleConfig.of(console.find(DOMAIN), login(console, LoginSchema.logins(root)), roles(console));
     }
 }

@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class TlsChecksTest {
+class TlsSchemaTest {
     private static final TestCertificateAuthority AUTHORITY = TestCertificateAuthority.root("root");
 
     @TempDir

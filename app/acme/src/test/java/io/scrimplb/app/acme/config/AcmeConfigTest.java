@@ -1,44 +1,72 @@
-package io.scrimplb.app.core.config;
+package io.scrimplb.app.acme.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.scrimplb.app.core.config.ConfigException;
+import io.scrimplb.app.core.config.ConfigSchema;
+import io.scrimplb.app.core.config.DnsProvider;
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.Loading;
+import io.scrimplb.app.core.config.TlsConfig;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The keys for automatic certificates. */
 class AcmeConfigTest {
+    private static final Loading.Factory LOADING = new Loading.Factory(new ConfigSchema(List.of(new AcmeSchema())));
+
     @TempDir
     Path directory;
 
     @Test
     void needsOnlyAnEmailAddressAndTheAgreement() throws Exception {
-        TlsConfig tls = tls("\"email\": \"me@example.com\", \"agree-to-terms\": true");
+        LoadBalancerConfig config = config("\"email\": \"me@example.com\", \"agree-to-terms\": true");
 
-        AcmeConfig acme = tls.acme().orElseThrow();
-        assertThat(acme.email()).isEqualTo("me@example.com");
+        AcmeConfig acme = AcmeConfig.of(config);
+        assertThat(config.tls().ordering().email()).contains("me@example.com");
         assertThat(acme.directory()).isEmpty();
         assertThat(acme.challenge()).isEqualTo(AcmeConfig.Challenge.AUTO);
         assertThat(acme.check()).isTrue();
         assertThat(acme.httpPort()).isEqualTo(80);
-        assertThat(tls.on()).isTrue();
+        assertThat(config.tls().on()).isTrue();
     }
 
     @Test
     void readsAllOtherKeys() throws Exception {
-        AcmeConfig acme = tls("\"email\": \"me@example.com\", \"agree-to-terms\": true, \"ca\": \"/ca.pem\","
-                        + " \"dns-hook\": \"/hook\", \"challenge\": \"dns-01\", \"check\": false, \"http-port\": 5002")
-                .acme()
-                .orElseThrow();
+        AcmeConfig acme = AcmeConfig.of(
+                config(
+                        "\"email\": \"me@example.com\", \"agree-to-terms\": true, \"ca\": \"/ca.pem\","
+                                + " \"dns-hook\": \"/hook\", \"challenge\": \"dns-01\", \"check\": false, \"http-port\": 5002"));
 
         assertThat(acme.authorityRoots()).contains(Path.of("/ca.pem"));
         assertThat(acme.dnsHook()).contains(Path.of("/hook"));
         assertThat(acme.challenge()).isEqualTo(AcmeConfig.Challenge.DNS_01);
         assertThat(acme.check()).isFalse();
         assertThat(acme.httpPort()).isEqualTo(5002);
+    }
+
+    @Test
+    void aFileWithoutTheSectionHasTheDefaultsOfItsKeys() throws Exception {
+        LoadBalancerConfig without = LOADING.nothing().load().config().loadBalancer();
+
+        assertThat(AcmeConfig.of(without)).isEqualTo(AcmeConfig.of(config("")));
+        assertThat(without.tls().on()).isFalse();
+    }
+
+    @Test
+    void theHttpsPortCannotBePlainIfCertificatesAreOrdered() {
+        String account = "\"email\": \"me@example.com\", \"agree-to-terms\": true";
+        String plain = "\"plain-ports\": [443]";
+        String files = ", \"certificates\": [{\"chain\": \"a.pem\", \"key\": \"a.key\"}]";
+
+        assertThat(problem(account, plain)).containsOnlyOnce("443 cannot be a plain port");
+        assertThat(problem(account, plain + files)).containsOnlyOnce("443 cannot be a plain port");
     }
 
     @Test
@@ -53,7 +81,7 @@ class AcmeConfigTest {
     @Test
     void theTokenOfADnsProviderComesFromAFileAndIsNeverShown() throws Exception {
         Path token = Files.writeString(directory.resolve("token"), "hush-hush\n");
-        LoadedConfig loaded = Loading.text(
+        LoadedConfig loaded = LOADING.text(
                         directory,
                         "lb.json",
                         json(
@@ -62,11 +90,7 @@ class AcmeConfigTest {
                 .with("SCRIMP_LOAD_BALANCER_CONFIG_ACME_DNS_TOKEN_FILE", token.toString())
                 .load();
 
-        assertThat(loaded.config()
-                        .loadBalancer()
-                        .tls()
-                        .acme()
-                        .orElseThrow()
+        assertThat(AcmeConfig.of(loaded.config().loadBalancer())
                         .dns()
                         .orElseThrow()
                         .provider())
@@ -83,7 +107,7 @@ class AcmeConfigTest {
               "acme": {"dns": {"provider": "built-in"}}, "trusted-proxies": "private"}]}}
             """;
 
-        assertThat(Loading.text(directory, "backend.json", application).problems())
+        assertThat(LOADING.text(directory, "backend.json", application).problems())
                 .hasSize(2)
                 .allMatch(problem -> problem.contains("unknown key"));
     }
@@ -123,16 +147,19 @@ class AcmeConfigTest {
                 .isTrue();
     }
 
-    private TlsConfig tls(String acme) throws ConfigException {
-        return tls(acme, "");
+    private LoadBalancerConfig config(String acme) throws ConfigException {
+        return config(acme, "");
     }
 
     private TlsConfig tls(String acme, String others) throws ConfigException {
-        return Loading.text(directory, "lb.json", json(acme, others))
+        return config(acme, others).tls();
+    }
+
+    private LoadBalancerConfig config(String acme, String others) throws ConfigException {
+        return LOADING.text(directory, "lb.json", json(acme, others))
                 .load()
                 .config()
-                .loadBalancer()
-                .tls();
+                .loadBalancer();
     }
 
     private String problem(String acme) {
@@ -142,7 +169,7 @@ class AcmeConfigTest {
     private String problem(String acme, String others) {
         return catchThrowableOfType(
                         ConfigException.class,
-                        () -> Loading.text(directory, "lb.json", json(acme, others))
+                        () -> LOADING.text(directory, "lb.json", json(acme, others))
                                 .load())
                 .problems()
                 .toString();

@@ -1,4 +1,4 @@
-package io.scrimplb.app.main.backend;
+package io.scrimplb.app.routing.backend;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;

@@ -1,6 +1,9 @@
-package io.scrimplb.app.core.config;
+package io.scrimplb.app.access.config;
 
 import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.app.core.config.RoutingHints;
+import io.scrimplb.app.core.store.credentials.ConsoleSessions;
+import io.scrimplb.app.core.store.credentials.ConsoleSessions.User;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
 import java.nio.charset.StandardCharsets;
@@ -12,73 +15,58 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Where the console is served, and who may log in. A session names the rule that has let its user in, and ends with that rule. Immutable.
+ * Where the console is served, and who may log in. A session names the rule that has let its user in, and ends with that rule.
+ *
+ * @param roles the operators first
+ * @param sessionTimes how long the sessions of each rule last
  */
-public final class ConsoleConfig {
-    /** The name of the console's own route, in place of an application's. No application has a colon at this place of its name. */
-    public static final String UPSTREAM = "scrimp:console";
-
-    /** How long a session lasts that began with a link or a password. */
-    public static final Duration SESSION_TIME = Duration.ofDays(7);
-
-    /** The same for forward auth. OpenID Connect has its {@code session-time}. */
+public record ConsoleConfig(
+        Optional<String> domain, Optional<LoginConfig> login, List<People> roles, Map<String, Duration> sessionTimes)
+        implements RoutingHints {
+    /** How long a session lasts that began with forward auth. OpenID Connect has its {@code session-time}. */
     private static final Duration FORWARD_SESSION_TIME = Duration.ofHours(12);
 
     private static final int MAX_NAME_CHARS = 64;
 
     /**
-     * Those who have one role. One entry of any list is enough.
+     * The people who have one role. It is enough to match one entry of any list.
      *
      * @param users bcrypt hashes by name
      * @param emails as in {@link AuthSpec}
      */
-    record People(boolean operators, Map<String, String> users, List<String> emails, List<String> groups) {}
-
-    /**
-     * Somebody who may have a session.
-     *
-     * @param rule stands for the entry of the file that allows it; empty for the link of {@code scrimp console}
-     */
-    public record User(String name, boolean isOperator, String rule) {}
-
-    private final Optional<String> domain;
-    private final Optional<LoginConfig> login;
-    private final List<People> roles;
-    private final Map<String, String> hashes = new HashMap<>();
-    private final Map<String, Duration> rules = new HashMap<>();
+    public record People(boolean operators, Map<String, String> users, List<String> emails, List<String> groups) {}
 
     /** @param roles the operators first */
-    ConsoleConfig(Optional<String> domain, Optional<LoginConfig> login, List<People> roles) {
-        this.domain = domain;
-        this.login = login;
-        this.roles = List.copyOf(roles);
+    static ConsoleConfig of(Optional<String> domain, Optional<LoginConfig> login, List<People> roles) {
         Duration ofLogin = login.isPresent() && login.get().kind() instanceof LoginConfig.Oidc oidc
                 ? oidc.sessionTime()
                 : FORWARD_SESSION_TIME;
+        Map<String, Duration> times = new HashMap<>();
         for (People people : roles) {
-            hashes.putAll(people.users());
-            people.users().keySet().forEach(name -> rules.put(passwordRule(people, name), SESSION_TIME));
-            people.emails().forEach(email -> rules.put(loginRule(people, "email", email), ofLogin));
-            people.groups().forEach(group -> rules.put(loginRule(people, "group", group), ofLogin));
+            people.users()
+                    .keySet()
+                    .forEach(name -> times.put(passwordRule(people, name), ConsoleSessions.SESSION_TIME));
+            people.emails().forEach(email -> times.put(loginRule(login, people, "email", email), ofLogin));
+            people.groups().forEach(group -> times.put(loginRule(login, people, "group", group), ofLogin));
         }
+        return new ConsoleConfig(domain, login, List.copyOf(roles), Map.copyOf(times));
     }
 
-    public Optional<String> domain() {
+    @Override
+    public Optional<String> consoleDomain() {
         return domain;
-    }
-
-    public Optional<LoginConfig> login() {
-        return login;
     }
 
     /** The bcrypt hashes of all users, by name. */
     public Map<String, String> hashes() {
+        Map<String, String> hashes = new HashMap<>();
+        roles.forEach(people -> hashes.putAll(people.users()));
         return Map.copyOf(hashes);
     }
 
     /** How long the sessions of a rule last; empty if the file does not have it any more. */
     public Optional<Duration> sessionTime(String rule) {
-        return Optional.ofNullable(rules.get(rule));
+        return Optional.ofNullable(sessionTimes.get(rule));
     }
 
     /** The user of a name, whose password has been checked. */
@@ -101,20 +89,26 @@ public final class ConsoleConfig {
                 .flatMap(people -> Stream.concat(
                                 people.emails().stream()
                                         .filter(wanted -> AuthSpec.coversEmail(wanted, email))
-                                        .map(wanted -> loginRule(people, "email", wanted)),
+                                        .map(wanted -> loginRule(login, people, "email", wanted)),
                                 people.groups().stream()
                                         .filter(groups::contains)
-                                        .map(group -> loginRule(people, "group", group)))
+                                        .map(group -> loginRule(login, people, "group", group)))
                         .map(rule -> new User(shown, people.operators(), rule)))
                 .findFirst();
     }
 
-    /** Another password is another rule. */
+    /** Leaves out the password hashes. */
+    @Override
+    public String toString() {
+        return "ConsoleConfig[domain=" + domain + "]";
+    }
+
+    /** The rule contains the hash, so changing a password ends its sessions. */
     private static String passwordRule(People people, String name) {
         return rule(people, "user " + name + " " + people.users().get(name));
     }
 
-    private String loginRule(People people, String kind, String entry) {
+    private static String loginRule(Optional<LoginConfig> login, People people, String kind, String entry) {
         return rule(people, kind + " " + login.map(LoginConfig::name).orElse("") + " " + entry);
     }
 

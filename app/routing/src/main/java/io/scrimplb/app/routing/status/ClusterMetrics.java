@@ -1,4 +1,4 @@
-package io.scrimplb.app.routing.balancer;
+package io.scrimplb.app.routing.status;
 
 import io.scrimplb.app.core.metrics.AppMetrics;
 import io.scrimplb.app.core.metrics.Metrics;

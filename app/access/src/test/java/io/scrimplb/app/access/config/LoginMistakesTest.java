@@ -1,7 +1,9 @@
-package io.scrimplb.app.core.config;
+package io.scrimplb.app.access.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.config.ConfigSchema;
+import io.scrimplb.app.core.config.Loading;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -11,6 +13,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What {@code scrimp validate} says about the usual mistakes with {@code auth} and {@code logins}. */
 final class LoginMistakesTest {
+    private static final Loading.Factory LOADING = new Loading.Factory(new ConfigSchema(List.of(new LoginSchema())));
+
     private static final String LOGINS = """
             logins: [{name: gate, url: 'http://10.0.0.5/', domains: ['*.a.test']},
                      {name: world, oidc: {issuer: 'https://b.test', client-id: c}, domains: ['*.a.test']}]""";
@@ -19,7 +23,7 @@ final class LoginMistakesTest {
     Path directory;
 
     private Loading file(String keys) {
-        return Loading.text(directory, "lb.yaml", "load-balancer-config: {" + keys + "}");
+        return LOADING.text(directory, "lb.yaml", "load-balancer-config: {" + keys + "}");
     }
 
     private List<String> notes(String domain, String auth) throws Exception {

@@ -1,17 +1,18 @@
-package io.scrimplb.app.core.config;
+package io.scrimplb.app.acme.config;
 
-import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.config.RoutingHints;
+import io.scrimplb.app.core.config.TlsConfig;
+import io.scrimplb.app.core.dnsprovider.ChallengeDns;
 import java.net.URI;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 
 /**
  * Certificates from an ACME authority.
  *
- * @param email empty while no certificates are ordered
+ * @param email empty unless the file itself turns automatic certificates on
  * @param directory URL of the authority's directory; empty for Let's Encrypt
- * @param agreeToTerms whether the user agrees to the terms of the authority
  * @param authorityRoots PEM file with the root certificates that the TLS certificate of the authority is checked with;
  *     empty for those of Java
  * @param dns where the records of DNS-01 are created
@@ -20,28 +21,34 @@ import java.util.Optional;
  * @param httpPort port to which the authority connects for HTTP-01, 1 to 65535
  */
 public record AcmeConfig(
-        String email,
+        Optional<String> email,
         Optional<URI> directory,
-        boolean agreeToTerms,
+
         Optional<Path> authorityRoots,
-        Optional<Dns> dns,
+        Optional<ChallengeDns.Settings> dns,
         Optional<Path> dnsHook,
         Challenge challenge,
         boolean check,
-        int httpPort) {
-    /** The same for somebody who agrees to the terms. */
-    AcmeConfig orderedBy(String address) {
-        return new AcmeConfig(address, directory, true, authorityRoots, dns, dnsHook, challenge, check, httpPort);
+        int httpPort)
+        implements RoutingHints {
+    /** Returns the section {@code acme}, or its defaults, with which the document {@code defaults/acme} can order certificates. */
+    public static AcmeConfig of(LoadBalancerConfig config) {
+        return config.section(AcmeConfig.class)
+                .orElse(new AcmeConfig(
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Challenge.AUTO,
+                        true,
+                        80));
     }
 
-    /**
-     * Where the records of DNS-01 are created.
-     *
-     * @param provider empty for the name servers of this cluster
-     * @param zone the zone of the records below this name; the zones of others are looked up
-     * @param resolvers empty for those of the system
-     */
-    public record Dns(Optional<DnsProvider> provider, Optional<String> zone, List<HostPort> resolvers) {}
+    @Override
+    public Optional<TlsConfig.Ordering> certificateOrdering() {
+        return Optional.of(new TlsConfig.Ordering(email, directory.map(URI::getHost)));
+    }
 
     /** How to prove control of a host name. */
     public enum Challenge {

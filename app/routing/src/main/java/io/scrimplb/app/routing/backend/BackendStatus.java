@@ -1,4 +1,4 @@
-package io.scrimplb.app.main.backend;
+package io.scrimplb.app.routing.backend;
 
 import io.scrimplb.app.core.cluster.RefusalReports;
 import io.scrimplb.app.core.process.Problem;

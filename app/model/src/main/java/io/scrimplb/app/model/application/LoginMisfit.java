@@ -1,7 +1,5 @@
-package io.scrimplb.app.core.config;
+package io.scrimplb.app.model.application;
 
-import io.scrimplb.app.model.application.AuthSpec;
-import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.Collection;
 import java.util.List;

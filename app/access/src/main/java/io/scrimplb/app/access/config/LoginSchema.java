@@ -1,5 +1,10 @@
-package io.scrimplb.app.core.config;
+package io.scrimplb.app.access.config;
 
+import io.scrimplb.app.core.config.ConfigSection;
+import io.scrimplb.app.core.config.FilterSchema;
+import io.scrimplb.app.core.config.PemTypes;
+import io.scrimplb.app.core.config.RoutingHints;
+import io.scrimplb.app.core.config.ScrimpSchema;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.Key;
@@ -21,7 +26,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /** The keys of {@code logins}. */
-final class LoginSchema {
+public final class LoginSchema implements ConfigSection {
+    /** The converted section. */
+    private record Logins(List<LoginConfig> logins) implements RoutingHints {}
 
     private static final ScalarType<String> COOKIE = new ScalarType<>("cookie name", text -> {
         if (text.matches("[\\w.~!#$%&'+^`|-]{1,128}\\*?")) {
@@ -58,84 +65,85 @@ final class LoginSchema {
         return url;
     });
 
-    static final Key<String> NAME =
+    private static final Key<String> NAME =
             Key.of("name", ScalarTypes.NAME, "What the filter auth calls it.").mandatory();
 
-    static final Key<URI> URL = Key.of(
+    private static final Key<URI> URL = Key.of(
             "url",
             ScalarTypes.URL,
             "Forward auth: is asked about each request. 2xx lets the request pass; other answers go to the client.");
 
-    static final Key<String> APPLICATION = Key.of(
+    private static final Key<String> APPLICATION = Key.of(
                     "application",
                     ScalarTypes.NAME,
                     "Your application that answers url, if this load balancer serves it. Default: the load balancer"
                             + " connects to the host in url.")
             .protective();
 
-    static final Key<String> SIGN_IN = Key.of(
+    private static final Key<String> SIGN_IN = Key.of(
             "sign-in",
             SIGN_IN_URL,
             "Where a browser goes if url answers 401, such as /oauth2/start?rd={url}. {url} stands for the page that it"
                     + " asked for.");
 
-    static final Key<URI> ISSUER = Key.of(
+    private static final Key<URI> ISSUER = Key.of(
                     "issuer",
                     ISSUER_URL,
                     "URL of the provider, as it names itself. Register https://DOMAIN/.scrimp/login/NAME/callback as redirect URI there.")
             .mandatory();
 
-    static final Key<String> CLIENT_ID = Key.of("client-id", ScalarTypes.TEXT, "What the provider calls this client.")
+    private static final Key<String> CLIENT_ID = Key.of(
+                    "client-id", ScalarTypes.TEXT, "What the provider calls this client.")
             .mandatory();
 
-    static final Key<String> CLIENT_SECRET = Key.of(
+    private static final Key<String> CLIENT_SECRET = Key.of(
                     "client-secret",
                     ScalarTypes.TEXT,
                     "The secret that the provider gave this client. A public client has none.")
             .masked();
 
-    static final Key<PemTypes.Authorities> CA = Key.of(
+    private static final Key<PemTypes.Authorities> CA = Key.of(
             "ca",
             PemTypes.AUTHORITIES,
             "PEM file with the authority that signed the provider's certificate. Default: the authorities that Java trusts.");
 
-    static final Key<List<String>> SCOPES = Key.of(
+    private static final Key<List<String>> SCOPES = Key.of(
             "scopes",
             new ListType<>("scopes", ScalarTypes.TEXT),
             "What to ask the provider for, besides openid. Default: email, profile and groups, as far as it offers them.");
 
-    static final Key<Duration> SESSION_TIME = Key.of(
+    private static final Key<Duration> SESSION_TIME = Key.of(
                     "session-time",
                     ScalarTypes.duration(Duration.ofMinutes(1), Duration.ofDays(90)),
                     "How long a login lasts. Whoever is removed at the provider keeps access until then.")
             .defaultsTo("12h");
 
-    static final Key<Values> OIDC = Key.of(
+    private static final Key<Values> OIDC = Key.of(
             "oidc",
             ObjectType.optional(ISSUER, CLIENT_ID, CLIENT_SECRET, CA, SCOPES, SESSION_TIME),
             "OpenID Connect, in place of url.");
 
-    static final Key<List<String>> HEADERS = Key.of(
+    private static final Key<List<String>> HEADERS = Key.of(
                     "headers",
                     new ListType<>("header names", FilterSchema.HEADER_NAME),
                     "Headers in which the login tells the application who the user is. They are removed from all"
                             + " requests of clients.")
             .defaultsTo("Remote-User,Remote-Groups,Remote-Email,Remote-Name");
 
-    static final Key<List<String>> COOKIES = Key.of(
+    private static final Key<List<String>> COOKIES = Key.of(
                     "cookies",
                     new ListType<>("cookie names", COOKIE),
                     "Session cookies of the service at url. No tenant gets a cookie whose name begins with one of these.")
             .defaultsTo("authelia_session,authentik_,_oauth2_proxy");
 
-    static final Key<List<String>> DOMAINS = Key.of(
+    private static final Key<List<String>> DOMAINS = Key.of(
                     "domains",
                     new ListType<>("domains", DOMAIN),
                     "Domains whose applications may use it, such as *.example.com.")
             .mandatory()
             .protective();
 
-    static final Key<List<Values>> LOGINS = Key.of(
+    private static final Key<List<Values>> LOGINS = Key.of(
             "logins",
             new ListType<>(
                     "logins",
@@ -143,7 +151,20 @@ final class LoginSchema {
                             .checkedBy(LoginSchema::fault)),
             "Services that log users in, for the filter auth. Should be the same on all load balancers.");
 
-    private LoginSchema() {}
+    @Override
+    public Key<List<Values>> key() {
+        return LOGINS;
+    }
+
+    @Override
+    public Place place() {
+        return Place.LOGINS;
+    }
+
+    @Override
+    public boolean isReloadable() {
+        return true;
+    }
 
     private static Optional<String> fault(Values login) {
         if (login.has(URL) == login.has(OIDC)) {
@@ -158,27 +179,34 @@ final class LoginSchema {
                 .map(key -> key.name() + " works only with url; remove it");
     }
 
-    static void check(List<Values> logins, ProblemList problems) {
+    @Override
+    public void check(Values balancer, Values root, ProblemList problems) {
         Set<String> names = new HashSet<>();
-        for (Values login : logins) {
+        for (Values login : balancer.need(LOGINS)) {
             if (login.is(NAME, name -> !names.add(name))) {
                 problems.add(login, NAME, "is already the name of another login");
             }
         }
     }
 
-    static List<LoginConfig> toConfig(List<Values> logins) {
+    @Override
+    public Record toConfig(Values balancer, Values root) {
+        return new Logins(logins(root));
+    }
+
+    /** Converts the logins of a configuration without problems. */
+    static List<LoginConfig> logins(Values root) {
         List<LoginConfig> all = new ArrayList<>();
-        for (Values login : logins) {
+        for (Values login : root.need(ScrimpSchema.LOAD_BALANCER_CONFIG).need(LOGINS)) {
             List<String> cookies = login.has(OIDC) ? List.of() : login.need(COOKIES);
             all.add(new LoginConfig(login.need(NAME), kind(login), login.need(HEADERS), cookies, login.need(DOMAINS)));
         }
-        return all;
+        return List.copyOf(all);
     }
 
     private static LoginConfig.Kind kind(Values login) {
         if (!login.has(OIDC)) {
-            return new LoginConfig.Forward(login.need(URL), login.find(APPLICATION), login.find(SIGN_IN));
+            return login.to(LoginConfig.Forward.class);
         }
         Values oidc = login.need(OIDC);
         return new LoginConfig.Oidc(

@@ -1,0 +1,156 @@
+package io.scrimplb.app.acme.config;
+
+import io.scrimplb.app.core.config.ConfigSection;
+import io.scrimplb.app.core.config.ConfigWarnings;
+import io.scrimplb.app.core.config.DnsProviderSchema;
+import io.scrimplb.app.core.config.DnsProviderSchema.Provider;
+import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.core.config.ScrimpSchema;
+import io.scrimplb.app.core.config.TlsSchema;
+import io.scrimplb.app.core.dnsprovider.ChallengeDns;
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.schema.ConfigNode.Scalar;
+import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.Values;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The keys of {@code acme}. */
+public final class AcmeSchema implements ConfigSection {
+    private static final Key<String> EMAIL = TlsSchema.ACCOUNT_EMAIL;
+    private static final Key<Boolean> TERMS = TlsSchema.ACCOUNT_TERMS;
+    private static final Key<URI> DIRECTORY =
+            Key.of("directory", ScalarTypes.URL, "URL of the authority's ACME directory. Default: Let's Encrypt.");
+    private static final Key<Path> CA = Key.of(
+            "ca",
+            ScalarTypes.FILE,
+            "PEM file with the root certificates of your own authority. Names such as shop.internal are"
+                    + " ordered only if this is set.");
+    private static final Key<Provider> DNS_PROVIDER = DnsProviderSchema.providerKey(
+            Provider.COMMAND, "Who has the zone. built-in stands for the load balancers that have dns.address.");
+    private static final Key<String> DNS_ZONE = Key.of(
+            "zone",
+            NetworkTypes.EXACT_DOMAIN,
+            "The zone at that provider, for the names in it. Default: the zone of each name is looked up in DNS.");
+    private static final Key<List<HostPort>> RESOLVERS = Key.of(
+            "resolvers",
+            new ListType<>("host:port", NetworkTypes.HOST_PORT),
+            "Resolvers that see your zones as the authority does, such as 1.1.1.1:53. Default: those of /etc/resolv.conf.");
+    private static final Key<Values> DNS = Key.of(
+            "dns",
+            DnsProviderSchema.object(DNS_PROVIDER, DNS_ZONE, RESOLVERS),
+            "Where the load balancer creates the TXT records of dns-01. Wildcards need this or dns-hook.");
+    private static final Key<Path> DNS_HOOK = Key.of(
+            "dns-hook",
+            ScalarTypes.FILE,
+            "Program that adds and removes a TXT record at a provider that dns does not know. It is called with"
+                    + " present NAME VALUE and later cleanup NAME VALUE.");
+    private static final Key<AcmeConfig.Challenge> CHALLENGE = Key.of(
+                    "challenge",
+                    ScalarTypes.choice("challenge", AcmeConfig.Challenge.class),
+                    "How to prove to the authority that you control a name. auto uses http-01; after failures"
+                            + " tls-alpn-01, then dns-01 if dns is set. Wildcards always use dns-01.")
+            .defaultsTo("auto");
+    private static final Key<Boolean> CHECK = Key.of(
+                    "check",
+                    ScalarTypes.BOOLEAN,
+                    "Checks before an order that the name leads to this load balancer, directly or through a CDN.")
+            .defaultsTo("true");
+    private static final Key<Integer> HTTP_PORT = Key.of(
+                    "http-port",
+                    NetworkTypes.PORT,
+                    "Port to which the authority connects for http-01. Public authorities use 80 only.")
+            .defaultsTo("80");
+
+    private static final Key<Values> ACME = Key.of(
+            "acme",
+            ObjectType.optional(EMAIL, TERMS, DIRECTORY, CA, DNS, DNS_HOOK, CHALLENGE, CHECK, HTTP_PORT),
+            "Orders certificates automatically, from Let's Encrypt by default. A change needs a restart.");
+
+    @Override
+    public Key<Values> key() {
+        return ACME;
+    }
+
+    @Override
+    public Place place() {
+        return Place.CERTIFICATES;
+    }
+
+    /** {@code --acme} also agrees to the terms of the authority. */
+    @Override
+    public Optional<Mapping> fromFlags(Overrides flags) {
+        if (flags.acme().isEmpty()) {
+            return Optional.empty();
+        }
+        ValueOrigin flag = new ValueOrigin.Flag("--acme");
+        return Optional.of(Mapping.of(
+                flag,
+                Map.of(EMAIL.name(), Scalar.of(flag, flags.acme().get()), TERMS.name(), Scalar.of(flag, "true"))));
+    }
+
+    @Override
+    public void check(Values acme, Values root, ProblemList problems) {
+        Values balancer = root.need(ScrimpSchema.LOAD_BALANCER_CONFIG);
+        if (isOn(acme)) {
+            TlsSchema.checkPortsForOrdering(balancer, problems);
+            TlsSchema.checkAccount(acme, problems);
+        }
+        acme.find(DNS).ifPresent(dns -> DnsProviderSchema.check(dns, DNS_PROVIDER, problems));
+        if (acme.has(DNS) && acme.has(DNS_HOOK)) {
+            problems.add(acme, DNS_HOOK, "cannot be used together with dns; remove one of the two");
+        }
+        if (acme.is(CHALLENGE, AcmeConfig.Challenge.DNS_01::equals) && !acme.has(DNS) && !acme.has(DNS_HOOK)) {
+            problems.add(
+                    acme.origin(CHALLENGE),
+                    acme.path(DNS),
+                    "is required with challenge dns-01: name your DNS provider there, or a program in dns-hook");
+        }
+        // Any port with plain HTTP will do, because a proxy in front may forward port 80 to it.
+        if (acme.is(CHALLENGE, AcmeConfig.Challenge.HTTP_01::equals) && !TlsSchema.answersPlainHttp(balancer)) {
+            problems.add(
+                    acme,
+                    CHALLENGE,
+                    "is http-01, but no port may answer plain HTTP for it: remove https-redirect-port, or set challenge to auto or tls-alpn-01");
+        }
+    }
+
+    @Override
+    public void warn(Values acme, ConfigWarnings warnings) {
+        if (!isOn(acme)) {
+            warnings.add(
+                    acme.path()
+                            + " has no email and agree-to-terms, so certificates are ordered only if HTTPS is turned on in the console");
+        }
+    }
+
+    /** Whether the keys ask for certificates. Otherwise they only say how certificates would be ordered. */
+    private static boolean isOn(Values acme) {
+        return acme.has(EMAIL) || acme.has(TERMS);
+    }
+
+    @Override
+    public AcmeConfig toConfig(Values acme, Values root) {
+        return new AcmeConfig(
+                acme.find(EMAIL),
+                acme.find(DIRECTORY),
+                acme.find(CA),
+                acme.find(DNS)
+                        .map(dns -> new ChallengeDns.Settings(
+                                DnsProviderSchema.target(dns, DNS_PROVIDER), dns.find(DNS_ZONE), dns.need(RESOLVERS))),
+                acme.find(DNS_HOOK),
+                acme.need(CHALLENGE),
+                acme.need(CHECK),
+                acme.need(HTTP_PORT));
+    }
+}

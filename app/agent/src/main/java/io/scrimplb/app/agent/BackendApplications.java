@@ -1,0 +1,125 @@
+package io.scrimplb.app.agent;
+
+import io.scrimplb.app.agent.announce.Announcer;
+import io.scrimplb.app.agent.announce.HostedApplications;
+import io.scrimplb.app.agent.api.ApplicationResources;
+import io.scrimplb.app.agent.config.DockerConfig;
+import io.scrimplb.app.core.cluster.ClusterAddress;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.ScrimpConfig;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.feature.Features;
+import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.routing.backend.BackendCore;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.Membership;
+import io.scrimplb.membership.Role;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Announces the applications of a backend to its load balancers, and drains them when it stops. Thread-safe. */
+final class BackendApplications implements BackendCore.Applications, Announcer.Audience, Feature {
+    private static final Logger log = LoggerFactory.getLogger(BackendApplications.class);
+
+    private final BackendCore backend;
+    private final ScrimpConfig config;
+    private final HostedApplications hosted;
+
+    private BackendApplications(BackendCore backend) {
+        this.backend = backend;
+        this.config = backend.loaded().config();
+        this.hosted = new HostedApplications(
+                backend.loaded(),
+                Role.BACKEND,
+                this,
+                backend.admin()::address,
+                backend.state(),
+                backend.files(),
+                backend.directories(),
+                backend.context().metrics());
+    }
+
+    static void addTo(BackendCore backend) {
+        var applications = new BackendApplications(backend);
+        backend.setApplications(applications);
+        for (Feature feature : applications.hosted.features()) {
+            backend.add(feature);
+        }
+        backend.add(applications);
+        backend.starting().before(Features.OTHERS, applications.hosted.tunnels());
+        // The tunnels connect after the admin address is bound, because they have to know it in order to refuse it.
+        backend.starting().last(applications);
+        backend.leaving().before(backend.cluster(), applications);
+    }
+
+    @Override
+    public void open(FeatureContext context) {
+        context.addResources(ApplicationResources.of(hosted));
+    }
+
+    @Override
+    public void start() {
+        hosted.tunnels().connect();
+        Announcer announcer = hosted.announcer();
+        announcer.everySecond(backend.context()::runChecks);
+        backend.cluster().watchAddress(address -> announcer.moved(ClusterAddress.announced(config.cluster(), address)));
+        if (announcement().applications().isEmpty()
+                && DockerConfig.of(config.backend()).isEmpty()) {
+            log.warn(
+                    "nothing to announce yet: name an application with scrimp add, with --app NAME=PORT, in \"applications\", or in a file of application-config-dir");
+        }
+    }
+
+    /** The tunnels end last, because they carry the requests for which the announcer waits. */
+    @Override
+    public void leave() {
+        try {
+            hosted.announcer().drain(config.backend().drain());
+        } finally {
+            hosted.tunnels().drain(Duration.ZERO);
+        }
+    }
+
+    @Override
+    public Optional<Membership> membership() {
+        return backend.cluster().membership();
+    }
+
+    @Override
+    public void announce(Announcement announcement, Announcement located) {
+        backend.cluster().joined().announce(located.by(Version.current()));
+    }
+
+    @Override
+    public Announcement announcement() {
+        return hosted.announcer().announcement();
+    }
+
+    @Override
+    public List<InetSocketAddress> addressesOf(Application application) {
+        return hosted.addresses().of(application);
+    }
+
+    @Override
+    public void reload(LoadedConfig fresh) {
+        hosted.reload(fresh);
+    }
+
+    @Override
+    public boolean isDrained() {
+        return hosted.announcer().isDrained();
+    }
+
+    @Override
+    public void addThreads(Map<String, Executor> threads) {
+        hosted.tunnels().own().ifPresent(own -> threads.put("the tunnels", own.thread()));
+    }
+}

@@ -1,0 +1,207 @@
+package io.scrimplb.app.routing.backend;
+
+import io.scrimplb.app.core.admin.AdminSources;
+import io.scrimplb.app.core.admin.ApiTokens;
+import io.scrimplb.app.core.api.ReloadResource;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.cluster.ClusterSetup;
+import io.scrimplb.app.core.config.ClusterConfig;
+import io.scrimplb.app.core.config.ConfigurationWatch;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.Reload;
+import io.scrimplb.app.core.feature.AdminAddress;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.feature.FeatureOrder;
+import io.scrimplb.app.core.feature.Features;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.routing.api.StatusJson;
+import io.scrimplb.app.routing.local.DirectoryServers;
+import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.Role;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What every backend has: the cluster, the configuration and the admin address. Each feature module takes what it needs from here and adds
+ * its own features, and then {@link #assemble} is called.
+ *
+ * <p>The methods that add or set something are only for the thread that creates the backend. The others are thread-safe.
+ */
+public final class BackendCore {
+    /** Below the state directory, which a load balancer may use too. */
+    private static final String FILES = "backend";
+
+    /** The applications that the backend offers. Exactly one module provides them. Thread-safe. */
+    public interface Applications {
+        /** What the backend currently announces. */
+        Announcement announcement();
+
+        /** The addresses at which an application may listen. */
+        List<InetSocketAddress> addressesOf(Application application);
+
+        /** Applies the applications of a configuration that was read again. */
+        void reload(LoadedConfig fresh);
+
+        /** Whether all requests finished in time when the backend left. */
+        boolean isDrained();
+
+        /** Adds the threads that the watchdog should observe, by name. */
+        void addThreads(Map<String, Executor> threads);
+    }
+
+    private final FeatureContext context = new FeatureContext();
+    private final LoadedConfig loaded;
+    private final Optional<Path> state;
+    private final Optional<SavedStates> files;
+    private final DirectoryServers.Provider directories;
+    private final ConfigurationWatch watch;
+    private final BackendMembership cluster;
+    private final BackendStatus status;
+    private final AdminAddress admin;
+
+    private final FeatureOrder opening = new FeatureOrder();
+    private final FeatureOrder starting = new FeatureOrder();
+    private final FeatureOrder leaving = new FeatureOrder();
+
+    private @Nullable Applications applications;
+
+    /**
+     * Starts nothing.
+     *
+     * @param state the state directory; empty if the backend has none
+     */
+    public BackendCore(
+            LoadedConfig loaded,
+            ClusterIdentity identity,
+            Optional<Path> state,
+            DirectoryServers.Provider directories) {
+        ClusterConfig settings = loaded.config().cluster();
+        this.loaded = loaded;
+        this.state = state;
+        this.directories = directories;
+        this.files = state.map(path -> new SavedStates(new StateDirectory(path), FILES, Worker::named));
+        this.watch = new ConfigurationWatch(loaded, Role.BACKEND);
+        this.cluster = new BackendMembership(loaded, identity, context.metrics());
+        this.status = new BackendStatus(
+                () -> applications().announcement(), settings.secured(), ClusterSetup.claims(settings));
+        // A backend does not learn which tokens are revoked, so it lets them only read.
+        this.admin = new AdminAddress(
+                loaded, Role.BACKEND, state, ApiTokens.readOnly(identity::acceptedApiTokenKeys), this::adminSources);
+
+        opening.last(cluster);
+        // The cluster is joined in the background while the start goes on.
+        starting.last(cluster, Features.OTHERS);
+        leaving.last(Features.OTHERS, cluster);
+    }
+
+    /** Adds features. They open in the order in which they are added, after the cluster and before the admin address. */
+    public void add(Feature... features) {
+        opening.last(features);
+    }
+
+    /** Sets the applications. Only one module may do so. */
+    public void setApplications(Applications provided) {
+        if (applications != null) {
+            throw new IllegalStateException("another module already provides the applications");
+        }
+        applications = provided;
+    }
+
+    /** Completes the backend after all modules have added their features. Call it once. */
+    public Features assemble() {
+        opening.last(
+                Feature.onOpen(to -> {
+                    to.addListener(status);
+                    to.addProblems(watch::problems);
+                    to.addCheck(watch::check);
+                    to.addResources(List.of(ReloadResource.of(this::reload)));
+                }),
+                admin);
+        List<Feature> stopping = List.of(
+                Features.OTHERS,
+                cluster,
+                admin,
+                Feature.onClose(() -> files.ifPresent(SavedStates::close)),
+                Feature.onClose(context.metrics()::close));
+        return new Features(opening.toList(), starting.toList(), leaving.toList(), stopping);
+    }
+
+    /** Reads the configuration file again, and applies only its applications. */
+    public synchronized Reload reload() {
+        return watch.reload(applications()::reload);
+    }
+
+    /** Available after all modules have added their features. */
+    public Applications applications() {
+        return Objects.requireNonNull(applications, "this build has no module that announces applications");
+    }
+
+    /** Available after the features have started. */
+    public AdminStatus status() {
+        return status.adminStatus(cluster.joined().view(), context.problems());
+    }
+
+    /** The configuration with which the backend has started. */
+    public LoadedConfig loaded() {
+        return loaded;
+    }
+
+    /** The state directory; empty if the backend has none. */
+    public Optional<Path> state() {
+        return state;
+    }
+
+    /** The backend's files in the state directory. */
+    public Optional<SavedStates> files() {
+        return files;
+    }
+
+    /** Creates the servers for applications that consist of a directory. */
+    public DirectoryServers.Provider directories() {
+        return directories;
+    }
+
+    /** The connection to the cluster. It is listed in {@link #starting} and {@link #leaving}. */
+    public BackendMembership cluster() {
+        return cluster;
+    }
+
+    public AdminAddress admin() {
+        return admin;
+    }
+
+    /** What the features register when they open. */
+    public FeatureContext context() {
+        return context;
+    }
+
+    /** Returns the order in which features are started. Features that are not listed start at the position of {@link Features#OTHERS}. */
+    public FeatureOrder starting() {
+        return starting;
+    }
+
+    /** As {@link #starting}, for {@link Feature#leave}. */
+    public FeatureOrder leaving() {
+        return leaving;
+    }
+
+    /** Only the first reason for not being ready is shown, because it explains the others. */
+    private AdminSources adminSources() {
+        return new AdminSources(
+                () -> context.notReady().stream().limit(1).toList(),
+                context.metrics()::scrape,
+                StatusJson.of(this::status),
+                context.resources());
+    }
+}
