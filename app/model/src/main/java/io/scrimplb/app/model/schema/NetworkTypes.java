@@ -3,9 +3,9 @@ package io.scrimplb.app.model.schema;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
+import io.scrimplb.seed.io.IpLiteral;
 import java.net.IDN;
 import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -20,9 +20,6 @@ public final class NetworkTypes {
     private static final int HIGHEST_PORT = 65535;
     private static final Pattern DIGITS = Pattern.compile("[0-9]{1,5}");
     private static final Pattern RANGE = Pattern.compile("([0-9]{1,5}) ?- ?([0-9]{1,5})");
-    private static final String OCTET = "(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
-    private static final Pattern IPV4 = Pattern.compile(OCTET + "(?:\\." + OCTET + "){3}");
-    private static final Pattern IPV6 = Pattern.compile("[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*(?:%[A-Za-z0-9_.-]{1,32})?");
     private static final String LABEL = "[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?";
     private static final Pattern HOST = Pattern.compile(LABEL + "(?:\\." + LABEL + ")*");
     private static final List<String> RESOLVERS =
@@ -59,7 +56,7 @@ public final class NetworkTypes {
 
     /** Kept as written, because the default port depends on where it is used. */
     public static final ScalarType<String> HOST_OPTIONAL_PORT = new ScalarType<>("host or host:port", text -> {
-        String bare = bare(text).toLowerCase(Locale.ROOT);
+        String bare = IpLiteral.withoutBrackets(text).toLowerCase(Locale.ROOT);
         if (literal(text).isEmpty() && !HOST.matcher(bare).matches()) {
             hostPort(text, PORT);
         }
@@ -148,34 +145,22 @@ public final class NetworkTypes {
         });
     }
 
-    /** An IP address, with or without brackets. Empty if the text is something else. */
+    /** An IP address, with or without brackets. Empty for anything else, including IPv4 with leading zeros, which may mean octal. */
     private static Optional<InetAddress> literal(String text) {
-        String bare = bare(text);
-        if (!IPV4.matcher(bare).matches() && !IPV6.matcher(bare).matches()) {
-            return Optional.empty();
-        }
-        try {
-            // The patterns match only IP addresses, so this does not ask a name server.
-            return Optional.of(InetAddress.getByName(bare));
-        } catch (UnknownHostException notAnAddress) {
-            return Optional.empty();
-        }
-    }
-
-    private static String bare(String text) {
-        return text.startsWith("[") && text.endsWith("]") ? text.substring(1, text.length() - 1) : text;
+        String bare = IpLiteral.withoutBrackets(text);
+        return IpLiteral.parse(text).filter(address -> bare.contains(":") || bare.equals(address.getHostAddress()));
     }
 
     private static HostPort hostPort(String text, ScalarType<Integer> portType) throws BadValueException {
         int colon = text.lastIndexOf(':');
         String host = colon < 0 ? "" : text.substring(0, colon);
         boolean ambiguous = host.indexOf(':') >= 0 && !host.startsWith("[");
-        String folded = bare(host).toLowerCase(Locale.ROOT);
+        String folded = IpLiteral.withoutBrackets(host).toLowerCase(Locale.ROOT);
         if (ambiguous || (literal(host).isEmpty() && !HOST.matcher(folded).matches())) {
             throw new BadValueException(
                     "must be host:port such as 10.0.0.7:8080 or [fd00::7]:8080, not " + QuotedText.quote(text));
         }
-        return new HostPort(bare(host), portType.parse(text.substring(colon + 1)));
+        return new HostPort(IpLiteral.withoutBrackets(host), portType.parse(text.substring(colon + 1)));
     }
 
     private static String domain(String text) throws BadValueException {
