@@ -7,7 +7,7 @@ import java.util.Optional;
  * A source of seeds. Implementations are thread-safe. A call blocks until the source answers or times out, which takes
  * up to 15 s, so do not call it on an event loop.
  */
-public interface SeedProvider extends AutoCloseable {
+public interface SeedProvider {
     /** The provider's type in the configuration, such as {@code s3}. */
     String type();
 
@@ -30,8 +30,4 @@ public interface SeedProvider extends AutoCloseable {
     default Optional<SeedStore> store() {
         return Optional.empty();
     }
-
-    /** Releases the provider's resources. */
-    @Override
-    default void close() {}
 }

@@ -341,7 +341,7 @@ public final class SeedPublisher implements AutoCloseable {
         }
     }
 
-    /** Stops publishing and interrupts a running push. Does not close the provider. */
+    /** Stops publishing and interrupts a running push. */
     @Override
     public void close() {
         closed = true;

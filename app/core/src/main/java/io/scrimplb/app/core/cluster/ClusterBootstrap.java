@@ -19,7 +19,6 @@ import io.scrimplb.membership.trust.SecretException;
 import io.scrimplb.membership.trust.TrustException;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedException;
-import io.scrimplb.seed.SeedProvider;
 import io.scrimplb.seed.address.HostAddresses;
 import io.scrimplb.seed.io.Backoff;
 import io.scrimplb.seed.io.IoErrorText;
@@ -191,8 +190,8 @@ public final class ClusterBootstrap {
         if (!config.seedSource().provider().equals("manual")) {
             return List.of();
         }
-        try (SeedProvider provider = ClusterSetup.seedProvider(config.seedSource())) {
-            return provider.seeds();
+        try {
+            return ClusterSetup.seedProvider(config.seedSource()).seeds();
         } catch (SeedException e) {
             return List.of();
         }

@@ -81,9 +81,4 @@ public final class KnownSeeds implements SeedProvider {
     public Optional<SeedStore> store() {
         return wrapped.store();
     }
-
-    @Override
-    public void close() {
-        wrapped.close();
-    }
 }

@@ -33,7 +33,6 @@ import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
-import io.scrimplb.seed.SeedProvider;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -86,7 +85,6 @@ public final class Parents implements Feature {
     /** Null before the first spec. To announce nothing then would take back what an earlier run has announced. */
     private volatile @Nullable Served served;
 
-    private volatile @Nullable SeedProvider seeds;
     private volatile @Nullable Membership membership;
     private volatile @Nullable AddressWatcher addressWatcher;
     private volatile Optional<OutboundTunnels> tunnels = Optional.empty();
@@ -169,7 +167,6 @@ public final class Parents implements Feature {
             admit(before.parents());
         }
         KnownSeeds provider = new KnownSeeds(ClusterSetup.seedProvider(config.seedSource()));
-        seeds = provider;
         ClusterAddress place =
                 ClusterAddress.of(config.cluster(), config.seedSource().resolver(), Role.BACKEND);
         ClusterIdentity identity = ClusterIdentity.of(config.cluster(), Role.BACKEND, Optional.of(state));
@@ -336,7 +333,6 @@ public final class Parents implements Feature {
         Optional.ofNullable(renewal).ifPresent(CredentialRenewal::close);
         Optional.ofNullable(addressWatcher).ifPresent(AddressWatcher::close);
         Optional.ofNullable(membership).ifPresent(Membership::close);
-        Optional.ofNullable(seeds).ifPresent(SeedProvider::close);
     }
 
     @Override

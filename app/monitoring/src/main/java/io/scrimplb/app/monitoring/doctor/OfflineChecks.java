@@ -77,12 +77,9 @@ public final class OfflineChecks {
     }
 
     private static List<Diagnosis> seeds(ScrimpConfig config) throws Exception {
-        try (SeedProvider provider = SeedProviders.create(
-                config.seedSource().provider(), config.seedSource().providerConfig())) {
-            return new SeedCheck(
-                            provider, Optional::empty, config.loadBalancer().pushPeriod(), Clock.systemUTC())
-                    .run();
-        }
+        SeedProvider provider = SeedProviders.create(
+                config.seedSource().provider(), config.seedSource().providerConfig());
+        return new SeedCheck(provider, Optional::empty, config.loadBalancer().pushPeriod(), Clock.systemUTC()).run();
     }
 
     private static List<Diagnosis> ports(ScrimpConfig config, Role role) {

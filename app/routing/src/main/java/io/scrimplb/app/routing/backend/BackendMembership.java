@@ -122,6 +122,5 @@ public final class BackendMembership implements Feature, MembershipEvents {
     @Override
     public void close() {
         leave();
-        seeds.ifPresent(KnownSeeds::close);
     }
 }

@@ -305,9 +305,5 @@ public final class ClusterMembership implements Feature {
         roster.close();
         publication.ifPresent(SeedPublication::close);
         membership().ifPresent(Membership::close);
-        SeedProvider provider = seeds;
-        if (provider != null) {
-            provider.close();
-        }
     }
 }
