@@ -81,6 +81,7 @@ final class EndpointOffers {
         List<Offer.Entry> all = asEntries(accepted, routes);
         return new Offer(
                 first.source(),
+                first.protocol(),
                 first.usable(),
                 List.copyOf(accepted.keySet()),
                 routes,
@@ -113,6 +114,7 @@ final class EndpointOffers {
                 + " > here) and is left out: remove parents from one of these load balancers";
         return new Offer(
                 offer.source(),
+                offer.protocol(),
                 false,
                 List.of(),
                 RouteSet.NONE,

@@ -102,7 +102,7 @@ final class ExportedUpstreams {
                             upstream,
                             first.protocol(),
                             port,
-                            first.terms().application().listenPort(),
+                            first.terms().listenPort(),
                             byListener.getOrDefault(first.routes().listenPort().toString(), Map.of()),
                             serving.stream()
                                     .filter(routed)

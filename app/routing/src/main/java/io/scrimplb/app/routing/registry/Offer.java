@@ -6,12 +6,12 @@ import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.application.VersionRange;
 import io.scrimplb.app.routing.rollout.OfferedVersion;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.RespondSpec;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -33,12 +33,13 @@ import org.jspecify.annotations.Nullable;
  * @param endpoints addresses of the application
  * @param routes the routes that it asks for and may have
  * @param rights what the member's join token allows; unlimited without a token
- * @param terms the application and its parsed settings; those of the first entry if there are several
+ * @param terms weight and other settings
  * @param refusals what it may not have, one line each
  * @param entries each endpoint with its own terms if a member announces several; else empty
  */
 record Offer(
         String source,
+        ApplicationProtocol protocol,
         boolean usable,
         List<InetSocketAddress> endpoints,
         RouteSet routes,
@@ -48,8 +49,6 @@ record Offer(
         List<Entry> entries) {
     /** Source of the applications in the load balancer's own configuration file. Handles of members differ from it. */
     static final String STATIC = EndpointSpec.STATIC_MEMBER;
-
-    static final int MAX_WEIGHT = 1_000;
 
     /** One of several endpoints of the application at a member. */
     record Entry(InetSocketAddress endpoint, Terms terms) {}
@@ -69,6 +68,7 @@ record Offer(
                 : entries.stream()
                         .map(one -> new Offer(
                                 source,
+                                protocol,
                                 usable,
                                 List.of(one.endpoint()),
                                 routes,
@@ -77,15 +77,6 @@ record Offer(
                                 refusals,
                                 List.of()))
                         .toList();
-    }
-
-    ApplicationProtocol protocol() {
-        return terms.application().protocol();
-    }
-
-    /** Returns {@link Application#endpointName}, or an empty string for a static backend. */
-    String endpointName() {
-        return isStatic() ? "" : terms.application().endpointName();
     }
 
     /** Whether the source is a load balancer, one level down in a tree. */
@@ -181,7 +172,8 @@ record Offer(
     Offer withHosts(Set<String> hosts, String refusal) {
         List<String> all = new ArrayList<>(refusals);
         all.add(refusal);
-        return new Offer(source, usable, endpoints, routes.withHosts(hosts), rights, terms, List.copyOf(all), entries);
+        return new Offer(
+                source, protocol, usable, endpoints, routes.withHosts(hosts), rights, terms, List.copyOf(all), entries);
     }
 
     /** The same offer with only some of its entries. */
@@ -189,53 +181,57 @@ record Offer(
         List<String> all = new ArrayList<>(refusals);
         all.add(refusal);
         List<InetSocketAddress> at = kept.stream().map(Entry::endpoint).toList();
-        return new Offer(source, usable, at, routes, rights, terms, List.copyOf(all), kept);
+        return new Offer(source, protocol, usable, at, routes, rights, terms, List.copyOf(all), kept);
     }
 
     Offer withRoutes(RouteSet equal) {
-        return new Offer(source, usable, endpoints, equal, rights, terms, refusals, entries);
+        return new Offer(source, protocol, usable, endpoints, equal, rights, terms, refusals, entries);
     }
 
     /**
-     * An application together with what was parsed from its texts.
+     * How requests are distributed and forwarded.
      *
-     * @param application as the source gave it. Its domains, paths and address are only requests: use the routes and endpoints of the offer
+     * @param weight share of requests, 0 to 1000; of a child, the sum of those behind it
      * @param compatibleWith further versions beside which its version may serve
      * @param connection how to connect to its endpoints
      * @param settings how to treat its requests; empty if its endpoints are left out because that is not known
+     * @param written the settings that it sets itself, a JSON object; null if there are none
+     * @param listenPort the port that it asks for; null for the default
+     * @param branch what is behind it if the source is a child in a tree; else null
+     * @param endpointName as {@link Application#endpointName}; empty for a static backend
+     * @param content the directory or Unix socket behind its endpoint; empty for an application that listens itself
      * @param container null unless it comes from the labels of a container
      * @param definitionHash the {@link Offer#definitionHash} of an entry whose own routes differ from those of the whole offer; else null
      */
     record Terms(
-            Application application,
+            int weight,
             ApplicationVersion version,
             List<VersionRange> compatibleWith,
             ConnectionTerms connection,
             Optional<ApplicationSettings> settings,
+            @Nullable String written,
+            @Nullable Integer listenPort,
+            @Nullable Branch branch,
+            String endpointName,
+            Optional<LocalContent> content,
             @Nullable Container container,
             @Nullable String definitionHash) {
         private static final String CONNECTION = "backend-tls, proxy-protocol or hsts";
 
         Terms withDefinitionHash(String hash) {
-            return new Terms(application, version, compatibleWith, connection, settings, container, hash);
-        }
-
-        /** Returns the share of requests, 0 to {@link Offer#MAX_WEIGHT}. For a child, it is the sum of the weights behind it. */
-        int weight() {
-            Branch branch = branch();
-            return branch == null ? Math.max(0, Math.min(MAX_WEIGHT, application.weight())) : branch.weight();
-        }
-
-        /** Returns the settings that the application sets itself, as a JSON object; null if there are none. */
-        @Nullable
-        String written() {
-            return application.options().settings();
-        }
-
-        /** Returns what is behind the source if it is a child in a tree; else null. */
-        @Nullable
-        Branch branch() {
-            return application.branch();
+            return new Terms(
+                    weight,
+                    version,
+                    compatibleWith,
+                    connection,
+                    settings,
+                    written,
+                    listenPort,
+                    branch,
+                    endpointName,
+                    content,
+                    container,
+                    hash);
         }
 
         /** Keys of the settings that differ and hold for the whole application. Related ones count as one. */
@@ -249,7 +245,7 @@ record Offer(
                 // Each version may bring its own.
                 different.remove("rollout");
             }
-            if (branch() != null) {
+            if (branch != null) {
                 // A child applies these itself, and has its own way to the application.
                 different.removeIf(key -> !ApplicationSettings.isForParents(key) || key.equals(CONNECTION));
             }

@@ -9,11 +9,13 @@ import io.scrimplb.app.model.application.VersionRange;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.wire.ApplicationRules;
 import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.PathPrefix;
 import io.scrimplb.proxy.spec.RespondSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
@@ -47,6 +49,8 @@ final class OfferValidator {
     /** Names listed in one message; the others are only counted. */
     private static final int MAX_LISTED = 3;
 
+    private static final int MIN_WEIGHT = 0;
+    static final int MAX_WEIGHT = 1_000;
     private static final Set<String> LOCAL_HOSTS = Set.of("localhost", "127.0.0.1");
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
     private static final int MAX_DOMAIN_LENGTH = 253;
@@ -220,6 +224,22 @@ final class OfferValidator {
                 Offer.hash(protective.stream().sorted().toList()));
     }
 
+    private static Optional<LocalContent> content(ApplicationOptions options) {
+        return Optional.ofNullable(options.content())
+                .map(content -> new LocalContent(
+                        content.id(),
+                        content.substitutes(),
+                        Optional.ofNullable(content.rewrites()).map(OfferValidator::rewrites)));
+    }
+
+    private static LocalContent.Rewrites rewrites(ApplicationOptions.Rewrites announced) {
+        return new LocalContent.Rewrites(
+                announced.replacements().stream()
+                        .map(each -> new LocalContent.Replacement(each.from(), each.to(), each.ofAllPaths()))
+                        .toList(),
+                announced.complete());
+    }
+
     /**
      * Empty if the application's certificate authorities cannot be read: without them any certificate would be trusted.
      */
@@ -262,6 +282,10 @@ final class OfferValidator {
         return options.compatibleWith().isEmpty()
                 ? List.of()
                 : options.compatibleWith().stream().map(VersionRange::new).toList();
+    }
+
+    private static int weight(int wanted) {
+        return Math.max(MIN_WEIGHT, Math.min(MAX_WEIGHT, wanted));
     }
 
     /**
@@ -356,17 +380,24 @@ final class OfferValidator {
         pattern.ifPresent(path -> refusals.add(source + " claims the pattern " + printable(path)
                 + ", but paths are plain prefixes; its endpoint is left out: write \""
                 + printable(PathPrefix.beforePattern(path)) + "\" there"));
+        Branch branch = application.branch();
         Offer.Terms terms = new Offer.Terms(
-                application,
+                branch == null ? weight(application.weight()) : branch.weight(),
                 ApplicationVersion.of(application.name(), application.version()),
                 ranges(application.options()),
                 connection.orElse(ConnectionTerms.DEFAULT),
                 settings,
+                application.options().settings(),
+                application.listenPort(),
+                branch,
+                source.equals(Offer.STATIC) ? "" : application.endpointName(),
+                content(application.options()),
                 container(application),
                 null);
         boolean usable = connection.isPresent() && settings.isPresent() && pattern.isEmpty();
         return new Offer(
                 source,
+                protocol,
                 request.isUsableAs(protocol),
                 usable ? List.copyOf(endpoints) : List.of(),
                 routes,

@@ -280,7 +280,7 @@ final class ProblemFinder {
      * addresses.
      */
     private static String called(Offer offer) {
-        String endpoint = offer.endpointName();
+        String endpoint = offer.terms().endpointName();
         return offer.source() + (endpoint.isEmpty() ? "" : " (" + endpoint + ")");
     }
 }

@@ -111,7 +111,7 @@ public record RegistryStatus(
         List<EndpointStatus> endpoints = new ArrayList<>();
         for (Offer offer : application.servingOffers()) {
             String version = offer.terms().version().text();
-            String name = offer.endpointName();
+            String name = offer.terms().endpointName();
             if (offer.onlyResponds()) {
                 endpoints.add(new EndpointStatus(
                         offer.source(), EndpointStatus.RESPONDS, offer.terms().weight(), null, false));

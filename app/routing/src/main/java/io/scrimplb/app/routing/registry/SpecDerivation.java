@@ -8,7 +8,6 @@ import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.PlainHttp;
-import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
@@ -28,7 +27,6 @@ import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.HstsSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
-import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.spec.PassthroughSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -344,8 +342,8 @@ final class SpecDerivation {
                         offer.terms().version().text(),
                         Optional.ofNullable(branch).map(SpecDerivation::child),
                         ownCheck,
-                        offer.endpointName(),
-                        content(offer.terms().application().options())));
+                        offer.terms().endpointName(),
+                        offer.terms().content()));
             }
         }
         endpoints.sort(ENDPOINT_ORDER);
@@ -428,7 +426,7 @@ final class SpecDerivation {
 
     /** The weights of children are sums. All weights shrink alike until the largest one is in the proxy's range. */
     private double weightScale(String application, List<Offer> serving) {
-        int largest = Offer.MAX_WEIGHT;
+        int largest = OfferValidator.MAX_WEIGHT;
         for (Offer offer : serving) {
             if (offer.isChild() && !offer.endpoints().isEmpty()) {
                 largest = Math.max(
@@ -436,7 +434,7 @@ final class SpecDerivation {
                         decisions.weight(application, offer, offer.endpoints().get(0)));
             }
         }
-        return (double) Offer.MAX_WEIGHT / largest;
+        return (double) OfferValidator.MAX_WEIGHT / largest;
     }
 
     /** Only checks notice that a server without a backend process has stopped. */
@@ -488,21 +486,5 @@ final class SpecDerivation {
         return !host.equals(Claims.ANY_DOMAIN)
                 && policy.claims().allowsDomain(below)
                 && offer.rights().allowsDomain(below);
-    }
-
-    private static Optional<LocalContent> content(ApplicationOptions options) {
-        return Optional.ofNullable(options.content())
-                .map(content -> new LocalContent(
-                        content.id(),
-                        content.substitutes(),
-                        Optional.ofNullable(content.rewrites()).map(SpecDerivation::rewrites)));
-    }
-
-    private static LocalContent.Rewrites rewrites(ApplicationOptions.Rewrites announced) {
-        return new LocalContent.Rewrites(
-                announced.replacements().stream()
-                        .map(each -> new LocalContent.Replacement(each.from(), each.to(), each.ofAllPaths()))
-                        .toList(),
-                announced.complete());
     }
 }

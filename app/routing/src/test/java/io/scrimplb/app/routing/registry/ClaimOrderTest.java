@@ -4,6 +4,7 @@ import static io.scrimplb.app.routing.registry.TestCluster.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.routing.registry.Claimant.Rank;
+import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import java.util.Arrays;
 import java.util.List;
@@ -60,6 +61,6 @@ class ClaimOrderTest {
     @SuppressWarnings("NullAway")
     private static Offer offer(String source, Claims rights, String... hosts) {
         RouteSet routes = RouteSet.http(443, Set.of(hosts), List.of("/"));
-        return new Offer(source, true, List.of(), routes, rights, null, List.of(), List.of());
+        return new Offer(source, ApplicationProtocol.HTTP, true, List.of(), routes, rights, null, List.of(), List.of());
     }
 }
