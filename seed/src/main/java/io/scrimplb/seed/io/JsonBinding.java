@@ -67,12 +67,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JsonBinding {
     /** The binding for the types that are listed above. */
-    public static final JsonBinding STANDARD = new JsonBinding(Map.of());
+    public static final JsonBinding STANDARD = new JsonBinding(Map.of(), false);
 
-    /** On a list or set: elements that cannot be read are left out, instead of refusing the whole document. */
+    /** On a list, set or map: elements that cannot be read are left out, instead of refusing the whole document. */
     @Retention(RetentionPolicy.RUNTIME)
     @Target(ElementType.FIELD)
     public @interface SkipInvalid {}
+
+    /** Converts the form in which a value is represented back to the value. */
+    @FunctionalInterface
+    public interface Reader<F, T> {
+        T apply(F form) throws Exception;
+    }
 
     private static final String TYPE_FIELD = "type";
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
@@ -86,21 +92,28 @@ public final class JsonBinding {
     };
 
     private final Map<Class<?>, Conversion<?, ?>> conversions;
+    private final boolean zeroForAbsent;
 
-    private JsonBinding(Map<Class<?>, Conversion<?, ?>> conversions) {
+    private JsonBinding(Map<Class<?>, Conversion<?, ?>> conversions, boolean zeroForAbsent) {
         this.conversions = conversions;
+        this.zeroForAbsent = zeroForAbsent;
     }
 
     /**
      * Returns a binding that represents a type by another one, such as an address by a string. This takes precedence over the rules above.
      *
      * @param form a type that the binding can already convert
-     * @param reader may throw any {@link RuntimeException} to refuse a value
+     * @param reader may throw any exception to refuse a value
      */
-    public <T, F> JsonBinding with(Class<T> type, Class<F> form, Function<T, F> writer, Function<F, T> reader) {
+    public <T, F> JsonBinding with(Class<T> type, Class<F> form, Function<T, F> writer, Reader<F, T> reader) {
         Map<Class<?>, Conversion<?, ?>> all = new HashMap<>(conversions);
         all.put(type, new Conversion<>(type, form, writer, reader));
-        return new JsonBinding(all);
+        return new JsonBinding(all, zeroForAbsent);
+    }
+
+    /** Returns a binding that reads an absent number as 0 and an absent string as empty, for files that may lack such fields. */
+    public JsonBinding withZeroForAbsent() {
+        return new JsonBinding(conversions, true);
     }
 
     /** Returns the object for a record. */
@@ -225,7 +238,7 @@ public final class JsonBinding {
         } else if (Collection.class.isAssignableFrom(declared)) {
             return readCollection(json, type, false);
         } else if (Map.class.isAssignableFrom(declared)) {
-            return readMap(json, type);
+            return readMap(json, type, false);
         } else if (declared.isRecord()) {
             return readRecord(json, declared);
         } else if (declared.isInterface() && declared.isSealed()) {
@@ -260,7 +273,7 @@ public final class JsonBinding {
                 : List.copyOf(elements);
     }
 
-    private Map<Object, Object> readMap(JsonNode json, Type type) {
+    private Map<Object, Object> readMap(JsonNode json, Type type, boolean skipInvalid) {
         requireType(json.isObject(), "an object");
         Map<Object, Object> map = new LinkedHashMap<>();
         for (Map.Entry<String, JsonNode> field : json.properties()) {
@@ -270,7 +283,9 @@ public final class JsonBinding {
                         read(field.getValue(), argument(type, 1)));
             } catch (JsonBindingException e) {
                 // The error names the position of the entry, because its key is untrusted text from the document.
-                throw e.withParent("[" + map.size() + "]");
+                if (!skipInvalid) {
+                    throw e.withParent("[" + map.size() + "]");
+                }
             }
         }
         return rawClass(type) == SortedMap.class
@@ -302,13 +317,16 @@ public final class JsonBinding {
         try {
             if (object.hasNonNull(property.name())) {
                 JsonNode json = object.get(property.name());
-                return property.field().isAnnotationPresent(SkipInvalid.class)
-                        ? readCollection(json, property.type(), true)
-                        : read(json, property.type());
+                if (!property.field().isAnnotationPresent(SkipInvalid.class)) {
+                    return read(json, property.type());
+                }
+                return Map.class.isAssignableFrom(property.field().getType())
+                        ? readMap(json, property.type(), true)
+                        : readCollection(json, property.type(), true);
             }
             JsonProperty declared = property.field().getAnnotation(JsonProperty.class);
             requireOptional(declared == null || !declared.required());
-            return property.nullable() ? null : read(property.whenAbsent(), property.type());
+            return property.nullable() ? null : read(property.whenAbsent(zeroForAbsent), property.type());
         } catch (JsonBindingException e) {
             throw e.withParent(property.name());
         }
@@ -406,7 +424,7 @@ public final class JsonBinding {
         return name.toString();
     }
 
-    private record Conversion<T, F>(Class<T> type, Class<F> form, Function<T, F> writer, Function<F, T> reader) {
+    private record Conversion<T, F>(Class<T> type, Class<F> form, Function<T, F> writer, Reader<F, T> reader) {
         Object write(Object value) {
             return writer.apply(type.cast(value));
         }
@@ -414,7 +432,7 @@ public final class JsonBinding {
         Object read(Object value) {
             try {
                 return reader.apply(form.cast(value));
-            } catch (RuntimeException e) {
+            } catch (Exception e) {
                 throw JsonBindingException.invalid("is not valid", e);
             }
         }
@@ -494,7 +512,7 @@ public final class JsonBinding {
         }
 
         /** Returns the JSON that an absent field stands for. */
-        JsonNode whenAbsent() {
+        JsonNode whenAbsent(boolean zeroForAbsent) {
             Class<?> declared = field.getType();
             if (declared == Optional.class) {
                 return NODES.nullNode();
@@ -505,7 +523,7 @@ public final class JsonBinding {
             } else if (Map.class.isAssignableFrom(declared)) {
                 return NODES.objectNode();
             }
-            requireOptional(inclusion == JsonInclude.Include.NON_DEFAULT);
+            requireOptional(zeroForAbsent || inclusion == JsonInclude.Include.NON_DEFAULT);
             return declared == String.class ? NODES.textNode("") : NODES.numberNode(0);
         }
     }

@@ -62,6 +62,10 @@ class JsonBindingTest {
     private record Moves(
             @JsonProperty(required = true) @SkipInvalid List<MovedTo> moves) {}
 
+    private record MovesByName(@SkipInvalid Map<String, MovedTo> moves) {}
+
+    private record Counter(String name, long count) {}
+
     private record Step(String name, @JsonUnwrapped Optional<MovedTo> move) {}
 
     private static String json(String text) {
@@ -124,6 +128,20 @@ class JsonBindingTest {
         assertThat(STANDARD.fromText(json("{'moves':[{'listen-port':0},7,{'listen-port':80}]}"), Moves.class))
                 .isEqualTo(new Moves(List.of(new MovedTo(80))));
         assertThatThrownBy(() -> STANDARD.fromText("{}", Moves.class)).hasMessage("moves: is missing");
+    }
+
+    @Test
+    void aMapCanSkipInvalidEntries() {
+        assertThat(STANDARD.fromText(
+                        json("{'moves':{'a':{'listen-port':0},'b':{'listen-port':80}}}"), MovesByName.class))
+                .isEqualTo(new MovesByName(Map.of("b", new MovedTo(80))));
+    }
+
+    @Test
+    void absentNumbersAndStringsCanBeReadAsZeroAndAreStillWritten() {
+        JsonBinding binding = STANDARD.withZeroForAbsent();
+
+        assertThat(binding.toText(binding.fromText("{}", Counter.class))).isEqualTo(json("{'name':'','count':0}"));
     }
 
     @Test
