@@ -3,6 +3,7 @@ package io.scrimplb.app.acme.order;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.seed.io.JsonBindingException;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
@@ -64,10 +65,12 @@ final class AcmeState {
         try {
             Optional<String> text = directory.read(LEDGER);
             if (text.isPresent()) {
-                ledger.merge(LedgerJson.read(mapper.readTree(text.get())), now());
+                ledger.merge(OrderLedger.Part.fromJson(mapper.readTree(text.get())), now());
             }
         } catch (JsonProcessingException e) {
             LOG.warn("{} is not used: it is not valid JSON", directory.path().resolve(LEDGER));
+        } catch (JsonBindingException e) {
+            LOG.warn("{} is not used: {}", directory.path().resolve(LEDGER), e.getMessage());
         } catch (IOException e) {
             LOG.warn("{} is not used: {}", directory.path().resolve(LEDGER), IoErrorText.text(e));
         }
@@ -198,7 +201,7 @@ final class AcmeState {
     void saveLedger() {
         if (ledgerChanged) {
             ledgerChanged = false;
-            write(LEDGER, mapper.text(LedgerJson.write(ledger.contents())));
+            write(LEDGER, mapper.text(ledger.contents().toJson()));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.app.acme.order;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -28,20 +30,26 @@ record HostRecord(
         int refusals,
         Instant notBefore,
         Instant limitedUntil,
-        String reason,
+        @JsonProperty("cause") String reason,
         Optional<String> order,
-        Optional<RenewalSchedule.Window> window) {
+        @JsonUnwrapped Optional<RenewalSchedule.Window> window) {
     /** Let's Encrypt allows {@value #MAX_FAILURES} failures of a host in this time. */
     static final Duration COUNTED = Duration.ofHours(1);
 
     static final int MAX_FAILURES = 5;
+
+    private static final int MAX_URL_CHARACTERS = 1_000;
 
     /** A host that was never ordered for. */
     static final HostRecord NEW = new HostRecord(
             Instant.EPOCH, List.of(), 0, 0, Instant.EPOCH, Instant.EPOCH, "", Optional.empty(), Optional.empty());
 
     HostRecord {
-        failures = List.copyOf(failures);
+        failures = List.copyOf(failures.subList(Math.max(0, failures.size() - MAX_FAILURES), failures.size()));
+        streak = OrderLedger.clampCount(streak);
+        refusals = OrderLedger.clampCount(refusals);
+        reason = OrderFailure.printable(reason);
+        order = order.filter(url -> url.startsWith("http") && url.length() < MAX_URL_CHARACTERS);
     }
 
     /**
@@ -121,11 +129,9 @@ record HostRecord(
         HostRecord later = other.updated.isAfter(updated) ? other : this;
         TreeSet<Instant> all = new TreeSet<>(failures);
         all.addAll(other.failures);
-        List<Instant> counted =
-                all.stream().skip(Math.max(0, all.size() - MAX_FAILURES)).toList();
         return new HostRecord(
                 later.updated,
-                counted,
+                List.copyOf(all),
                 later.streak,
                 later.refusals,
                 later.notBefore,

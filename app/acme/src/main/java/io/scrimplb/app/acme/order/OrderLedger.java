@@ -1,6 +1,10 @@
 package io.scrimplb.app.acme.order;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.seed.io.Backoff;
+import io.scrimplb.seed.io.JsonBinding;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -59,6 +63,9 @@ final class OrderLedger {
     /** A host that is no longer wanted is forgotten after this time. */
     private static final Duration REMEMBERED = Duration.ofDays(30);
 
+    /** Keeps the counts of failures from overflowing. With one attempt in ten minutes, it is reached after 19 years. */
+    private static final int MAX_COUNT = 1_000_000;
+
     /**
      * Ledger entries that apply to all hosts. Immutable.
      *
@@ -68,7 +75,11 @@ final class OrderLedger {
      * @param lostAccounts {@link AcmeAccount#shortName short names} of accounts that the authority no longer knows, the
      *     latest last. They keep other load balancers from bringing such an account back
      */
-    record AllHosts(Instant notBefore, int streak, int refusals, List<String> lostAccounts) {
+    record AllHosts(
+            @JsonProperty("all-not-before") Instant notBefore,
+            @JsonProperty("all-streak") int streak,
+            @JsonProperty("all-refusals") int refusals,
+            List<String> lostAccounts) {
         /** An authority only forgets its accounts when it is set up anew. */
         static final int MAX_LOST_ACCOUNTS = 16;
 
@@ -77,6 +88,8 @@ final class OrderLedger {
         static final AllHosts NONE = new AllHosts(Instant.EPOCH, 0, 0, List.of());
 
         AllHosts {
+            streak = clampCount(streak);
+            refusals = clampCount(refusals);
             List<String> names = lostAccounts.stream()
                     .filter(name -> SHORT_NAME.matcher(name).matches())
                     .distinct()
@@ -119,16 +132,40 @@ final class OrderLedger {
     }
 
     /**
-     * A ledger, or a part of one, as it is stored and sent.
+     * A ledger, or a part of one, as it is stored and sent. In JSON, times are milliseconds since 1970.
      *
-     * @param hosts records by host
      * @param orders when orders were made
+     * @param hosts records by host name
      */
-    record Part(Map<String, HostRecord> hosts, List<Instant> orders, AllHosts all) {}
+    record Part(
+            @JsonUnwrapped AllHosts all,
+            List<Instant> orders,
+            @JsonProperty("names") @JsonBinding.SkipInvalid Map<String, HostRecord> hosts) {
+        private static final JsonBinding BINDING = JsonBinding.STANDARD
+                .withZeroForAbsent()
+                .with(Instant.class, Long.class, Instant::toEpochMilli, Instant::ofEpochMilli);
+
+        JsonNode toJson() {
+            return BINDING.toTree(this);
+        }
+
+        /** Leaves out invalid host names and records. {@link OrderLedger#merge} limits the number of hosts and orders. */
+        static Part fromJson(JsonNode json) {
+            Part part = BINDING.fromTree(json, Part.class);
+            Map<String, HostRecord> hosts = new TreeMap<>(part.hosts());
+            hosts.keySet().removeIf(host -> !WantedCertificates.isIssuable(host));
+            return new Part(part.all(), part.orders(), hosts);
+        }
+    }
 
     private final SortedMap<String, HostRecord> hosts = new TreeMap<>();
     private final TreeSet<Instant> orders = new TreeSet<>();
     private AllHosts all = AllHosts.NONE;
+
+    /** Limits a number of failures, which may come from a file or from another load balancer. */
+    static int clampCount(int count) {
+        return Math.max(0, Math.min(MAX_COUNT, count));
+    }
 
     /** The whole ledger. */
     Part contents() {
@@ -137,7 +174,7 @@ final class OrderLedger {
 
     /** These records, with everything that applies to all hosts. */
     Part part(Map<String, HostRecord> records) {
-        return new Part(new TreeMap<>(records), List.copyOf(orders), all);
+        return new Part(all, List.copyOf(orders), new TreeMap<>(records));
     }
 
     HostRecord host(String host) {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.acme.order;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -16,7 +17,9 @@ final class RenewalSchedule {
      *
      * @param end not before {@code start}
      */
-    record Window(Instant start, Instant end) {
+    record Window(
+            @JsonProperty("renew-from") Instant start,
+            @JsonProperty("renew-until") Instant end) {
         Window {
             if (end.isBefore(start)) {
                 throw new IllegalArgumentException("a window that ends before it starts");

@@ -10,7 +10,7 @@ import java.net.InetAddress;
 final class SharingCodec {
     private static final JsonBinding BINDING = JsonBinding.STANDARD
             .with(InetAddress.class, String.class, InetAddress::getHostAddress, SharingCodec::parseAddress)
-            .with(OrderLedger.Part.class, JsonNode.class, LedgerJson::write, LedgerJson::read);
+            .with(OrderLedger.Part.class, JsonNode.class, OrderLedger.Part::toJson, OrderLedger.Part::fromJson);
 
     private record Envelope(String authority, SharingMessage message) {
         SharingMessage messageFor(String ownAuthority) {

@@ -397,7 +397,9 @@ class CertificateSharingTest {
                 new SharingMessage.Certificate("shop.example.com", "sealed"),
                 new SharingMessage.Account("sealed"),
                 new SharingMessage.Ledger(new OrderLedger.Part(
-                        ledger.contents().hosts(), List.of(START), OrderLedger.AllHosts.NONE.lost("abc"))),
+                        OrderLedger.AllHosts.NONE.lost("abc"),
+                        List.of(START),
+                        ledger.contents().hosts())),
                 new SharingMessage.Challenges(
                         9,
                         List.of(

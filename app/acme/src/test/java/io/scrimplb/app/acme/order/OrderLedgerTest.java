@@ -247,9 +247,9 @@ class OrderLedgerTest {
 
         ledger.merge(
                 new OrderLedger.Part(
-                        Map.of(HOST, wrong),
+                        new OrderLedger.AllHosts(now.plus(Duration.ofDays(400)), 3, 3, List.of()),
                         List.of(now.plus(Duration.ofDays(400))),
-                        new OrderLedger.AllHosts(now.plus(Duration.ofDays(400)), 3, 3, List.of())),
+                        Map.of(HOST, wrong)),
                 now);
 
         assertThat(ledger.nextAttempt(HOST, now)).isEqualTo(now);
@@ -267,9 +267,41 @@ class OrderLedgerTest {
         assertThat(ledger.contents().hosts()).isEmpty();
     }
 
+    @Test
+    void theFileKeepsItsShape() throws Exception {
+        String file = """
+                {"all-not-before":1,"all-streak":2,"all-refusals":0,"lost-accounts":["abc"],"orders":[4],"names":{\
+                "a.example.com":{"updated":5,"failures":[6],"streak":7,"refusals":1,"not-before":9,"limited-until":8,\
+                "cause":"no","order":"https://ca.test/1","renew-from":10,"renew-until":11},\
+                "b.example.com":{"updated":5,"failures":[],"streak":0,"refusals":0,"not-before":0,"limited-until":0,"cause":""}}}""";
+
+        assertThat(OrderLedger.Part.fromJson(new JsonMapper().readTree(file))
+                        .toJson()
+                        .toString())
+                .isEqualTo(file);
+    }
+
+    @Test
+    void invalidHostsAreLeftOutAndInvalidValuesAreLimited() throws Exception {
+        String file = """
+                {"names":{"no host":{},"a.example.com":7,"b.example.com":\
+                {"failures":[1,2,3,4,5,6],"streak":-1,"refusals":2147483647,"cause":"a\\nb","order":"file:/etc"}}}""";
+
+        Map<String, HostRecord> hosts =
+                OrderLedger.Part.fromJson(new JsonMapper().readTree(file)).hosts();
+
+        assertThat(hosts).containsOnlyKeys("b.example.com");
+        HostRecord host = hosts.get("b.example.com");
+        assertThat(host.failures()).hasSize(HostRecord.MAX_FAILURES);
+        assertThat(host.streak()).isZero();
+        assertThat(host.refusals()).isEqualTo(1_000_000);
+        assertThat(host.reason()).isEqualTo("a b");
+        assertThat(host.order()).isEmpty();
+    }
+
     private OrderLedger restarted(OrderLedger ledger) throws Exception {
-        OrderLedger.Part part = LedgerJson.read(
-                new JsonMapper().readTree(LedgerJson.write(ledger.contents()).toString()));
+        OrderLedger.Part part = OrderLedger.Part.fromJson(
+                new JsonMapper().readTree(ledger.contents().toJson().toString()));
         OrderLedger fresh = new OrderLedger();
         fresh.merge(part, now);
         return fresh;
