@@ -1,23 +1,22 @@
 package io.scrimplb.app.core.cluster;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.EnrollmentClient;
 import io.scrimplb.membership.trust.MachineKey;
-import io.scrimplb.membership.trust.SecretException;
 import io.scrimplb.membership.trust.TrustException;
+import io.scrimplb.seed.io.JsonBindingException;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The messages with which a machine gets a credential from a load balancer, or renews it. Both are JSON.
@@ -27,8 +26,15 @@ import java.util.Set;
  * @param publicKey of the machine, if it shows an invitation or a join token; else the key that it shows
  * @param proof that it has this key, as {@link MachineKey#proofFor} the key that it shows
  */
-public record Enrollment(Role role, String host, String publicKey, String proof) {
+public record Enrollment(
+        Role role, String host, @JsonProperty("key") String publicKey, String proof) {
     private static final int MAX_HOST_CHARS = 64;
+
+    /** @throws IllegalArgumentException if the key is malformed */
+    public Enrollment {
+        host = printable(host);
+        var unused = MachineKey.idOf(publicKey);
+    }
 
     /** A load balancer has answered, and says no. The message is one line for the operator. */
     public static final class RefusedException extends Exception {
@@ -39,9 +45,12 @@ public record Enrollment(Role role, String host, String publicKey, String proof)
         }
 
         public byte[] toAnswer() {
-            return bytes(JsonNodeFactory.instance.objectNode().put("refused", getMessage()));
+            return bytes(new Refusal(getMessage()));
         }
     }
+
+    /** @param refused the reason; null if the answer is not a refusal */
+    private record Refusal(@Nullable String refused) {}
 
     /**
      * What a machine gets.
@@ -59,26 +68,14 @@ public record Enrollment(Role role, String host, String publicKey, String proof)
             Set<String> revoked) {
 
         public byte[] toBytes() {
-            ObjectNode json = JsonNodeFactory.instance.objectNode().put("cluster", cluster);
-            json.put("name", name);
-            certificate.ifPresent(bytes -> json.put("certificate", bytes));
-            secrets.stream().map(ClusterSecret::reveal).forEach(json.putArray("secrets")::add);
-            revoked.forEach(json.putArray("revoked")::add);
-            return bytes(json);
+            return bytes(this);
         }
     }
 
     /** @throws RefusedException if the request of a stranger is malformed */
     public static Enrollment parse(byte[] request) throws RefusedException {
         try {
-            JsonNode json = new JsonTrees().readTree(request);
-            String key = json.path("key").asText();
-            var unused = MachineKey.idOf(key);
-            return new Enrollment(
-                    Role.valueOf(json.path("role").asText()),
-                    printable(json.path("host").asText()),
-                    key,
-                    json.path("proof").asText());
+            return SavedCredential.BINDING.fromTree(new JsonTrees().readTree(request), Enrollment.class);
         } catch (IOException | IllegalArgumentException e) {
             throw new RefusedException(
                     "the load balancer cannot read the request; upgrade the older of the two machines");
@@ -98,27 +95,21 @@ public record Enrollment(Role role, String host, String publicKey, String proof)
      */
     static Answer ask(InetSocketAddress address, EnrollmentClient client, Role role, String host, MachineKey key)
             throws IOException, TrustException, RefusedException {
-        ObjectNode request = JsonNodeFactory.instance.objectNode().put("role", role.name());
-        request.put("host", printable(host)).put("key", key.publicKey()).put("proof", key.proofFor(client.id()));
+        Enrollment request = new Enrollment(role, host, key.publicKey(), key.proofFor(client.id()));
         JsonNode json = new JsonTrees().readTree(client.ask(address, bytes(request)));
-        if (json.has("refused")) {
-            throw new RefusedException(QuotedText.printable(json.path("refused").asText()));
-        }
-        Set<String> revoked = new HashSet<>();
-        json.path("revoked").forEach(id -> revoked.add(id.asText()));
         try {
-            return new Answer(
-                    json.path("cluster").asText(),
-                    json.path("name").asText(),
-                    Optional.ofNullable(json.path("certificate").binaryValue()),
-                    SavedCredential.secrets(json),
-                    revoked);
-        } catch (SecretException e) {
+            String refused =
+                    SavedCredential.BINDING.fromTree(json, Refusal.class).refused();
+            if (refused != null) {
+                throw new RefusedException(QuotedText.printable(refused));
+            }
+            return SavedCredential.BINDING.fromTree(json, Answer.class);
+        } catch (JsonBindingException e) {
             throw new IOException("the answer is malformed");
         }
     }
 
-    private static byte[] bytes(JsonNode json) {
-        return new JsonTrees().text(json).getBytes(StandardCharsets.UTF_8);
+    private static byte[] bytes(Record message) {
+        return SavedCredential.BINDING.toText(message).getBytes(StandardCharsets.UTF_8);
     }
 }

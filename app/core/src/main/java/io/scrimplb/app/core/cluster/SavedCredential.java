@@ -1,8 +1,6 @@
 package io.scrimplb.app.core.cluster;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.membership.Role;
@@ -10,16 +8,14 @@ import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Invitation;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.membership.trust.MachineKey;
-import io.scrimplb.membership.trust.SecretException;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.io.IoErrorText;
-import io.scrimplb.seed.io.JsonTrees;
+import io.scrimplb.seed.io.JsonBinding;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.IdentityHashMap;
@@ -47,12 +43,20 @@ record SavedCredential(
         List<ClusterSecret> secrets,
         Optional<JoinToken> token,
         Optional<MachineKey> key,
-        List<Seed> addresses,
+        @JsonProperty("load-balancers") List<Seed> addresses,
         Optional<Seed> local) {
 
     static final String GENERATED = "own";
 
     private static final String ENDING = ".json";
+
+    /** Writes secrets and keys in the clear. */
+    static final JsonBinding BINDING = JsonBinding.STANDARD
+            .withZeroForAbsent()
+            .with(ClusterSecret.class, String.class, ClusterSecret::reveal, text -> ClusterSecret.parse(text, true))
+            .with(JoinToken.class, String.class, JoinToken::reveal, JoinToken::parse)
+            .with(MachineKey.class, String.class, MachineKey::reveal, MachineKey::parse)
+            .with(Seed.class, String.class, Seed::hostPort, text -> Seed.parse(text, Seed.DEFAULT_PORT));
 
     /** One that has nothing to save yet. */
     static SavedCredential of(String origin, String cluster) {
@@ -128,7 +132,7 @@ record SavedCredential(
             return written.keySet().stream()
                     .sorted(Comparator.comparing(written::get, Comparator.reverseOrder()))
                     .toList();
-        } catch (IOException | SecretException | IllegalArgumentException e) {
+        } catch (IOException | IllegalArgumentException e) {
             // Not the parser's text, which may quote a key.
             String why = e instanceof FileSystemException io ? "cannot be read: " + IoErrorText.text(io) : "is damaged";
             throw new StartException(
@@ -137,49 +141,17 @@ record SavedCredential(
         }
     }
 
-    private static SavedCredential parse(String text) throws IOException, SecretException {
-        JsonNode json = new JsonTrees().readTree(text);
-        if (!json.path("origin").asText().matches("[0-9a-z]+")) {
+    private static SavedCredential parse(String text) throws IOException {
+        SavedCredential saved = BINDING.fromText(text, SavedCredential.class);
+        if (!saved.origin().matches("[0-9a-z]+")) {
             throw new IOException("no origin");
         }
-        List<Seed> addresses = new ArrayList<>();
-        json.path("load-balancers").forEach(one -> addresses.add(seed(one)));
-        return new SavedCredential(
-                json.path("origin").asText(),
-                json.path("cluster").asText(),
-                json.path("name").asText(),
-                secrets(json),
-                json.has("token")
-                        ? Optional.of(JoinToken.parse(json.path("token").asText()))
-                        : Optional.empty(),
-                json.has("key") ? Optional.of(MachineKey.parse(json.path("key").asText())) : Optional.empty(),
-                addresses,
-                Optional.ofNullable(json.get("local")).map(SavedCredential::seed));
-    }
-
-    /** The field {@code secrets} of a file or an answer. */
-    static List<ClusterSecret> secrets(JsonNode json) throws SecretException {
-        List<ClusterSecret> secrets = new ArrayList<>();
-        for (JsonNode one : json.path("secrets")) {
-            secrets.add(ClusterSecret.parse(one.asText(), true));
-        }
-        return secrets;
-    }
-
-    private static Seed seed(JsonNode text) {
-        return Seed.parse(text.asText(), Seed.DEFAULT_PORT);
+        return saved;
     }
 
     /** It is on disk when this returns. */
     void write(StateDirectory directory) throws IOException {
-        ObjectNode json = JsonNodeFactory.instance.objectNode();
-        json.put("origin", origin).put("cluster", cluster).put("name", name);
-        secrets.stream().map(ClusterSecret::reveal).forEach(json.putArray("secrets")::add);
-        token.ifPresent(own -> json.put("token", own.reveal()));
-        key.ifPresent(own -> json.put("key", own.reveal()));
-        addresses.stream().map(Seed::hostPort).forEach(json.putArray("load-balancers")::add);
-        local.ifPresent(own -> json.put("local", own.hostPort()));
-        String text = new JsonTrees().text(json);
+        String text = BINDING.toText(this);
         try {
             // Also without a change, because the file that was written last counts.
             directory.write(origin + ENDING, text);
