@@ -1,15 +1,17 @@
 package io.scrimplb.membership.trust;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
+import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.seed.io.JsonBindingException;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
@@ -17,10 +19,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The certificate extension that contains a {@link Grant}: a small JSON object in a UTF8String. Unknown fields are
@@ -43,8 +45,6 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
     /** End of the year 9999, in seconds since the epoch. */
     static final long MAX_SECOND = 253_402_300_799L;
 
-    private static final Set<String> FIELDS =
-            Set.of("v", "kind", "role", "domains", "ports", "addresses", "joins-until", "credential");
     private static final String LABEL = "[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?";
     private static final Pattern DOMAIN = Pattern.compile("(?:\\*\\.)?" + LABEL + "(?:\\." + LABEL + ")*");
     private static final Pattern PORTS = Pattern.compile("([1-9][0-9]{0,4})(?:-([1-9][0-9]{0,4}))?");
@@ -64,16 +64,21 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
     /** Type of a certificate. */
     enum Kind {
         /** The certificate of a process in the cluster. */
-        MEMBER("member"),
+        MEMBER,
         /** The certificate of a join token. Its key signs certificates of members, which get its grant. */
-        TOKEN("token");
-
-        private final String label;
-
-        Kind(String label) {
-            this.label = label;
-        }
+        TOKEN
     }
+
+    /** The JSON object. A grant without limits has no role, domains, ports or expiry. */
+    private record Fields(
+            int v,
+            Kind kind,
+            @Nullable Role role,
+            @Nullable List<String> domains,
+            @Nullable List<String> ports,
+            @JsonInclude(NON_DEFAULT) List<String> addresses,
+            @Nullable Long joinsUntil,
+            @JsonInclude(NON_DEFAULT) String credential) {}
 
     GrantExtension(Kind kind, Grant grant) {
         this(kind, grant, "");
@@ -100,30 +105,26 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
 
     /** The content of the extension, in DER. */
     byte[] encoded() {
-        ObjectNode json = MAPPER.createObjectNode();
-        json.put("v", VERSION);
-        json.put("kind", kind.label);
-        grant.role().ifPresent(role -> {
-            json.put("role", label(role));
-            ArrayNode domains = json.putArray("domains");
-            grant.claims().domains().forEach(domains::add);
-            ArrayNode ports = json.putArray("ports");
-            grant.claims().ports().forEach(range -> ports.add(range.toString()));
-            if (!grant.claims().addresses().isEmpty()) {
-                ArrayNode addresses = json.putArray("addresses");
-                grant.claims().addresses().forEach(range -> addresses.add(range.toString()));
-            }
-        });
-        grant.joinsUntil().ifPresent(until -> json.put("joins-until", until.getEpochSecond()));
-        if (!credential.isEmpty()) {
-            json.put("credential", credential);
-        }
-        try {
-            String text = MAPPER.writeValueAsString(json);
-            return DerWriter.bytesOf(writer -> writer.utf8(text));
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("cannot write a grant", e);
-        }
+        Role role = grant.role().orElse(null);
+        Claims claims = grant.claims();
+        Long until = grant.joinsUntil().map(Instant::getEpochSecond).orElse(null);
+        Fields fields = role == null
+                ? new Fields(VERSION, kind, null, null, null, List.of(), until, credential)
+                : new Fields(
+                        VERSION,
+                        kind,
+                        role,
+                        claims.domains(),
+                        texts(claims.ports()),
+                        texts(claims.addresses()),
+                        until,
+                        credential);
+        String text = JsonBinding.STANDARD.toText(fields);
+        return DerWriter.bytesOf(writer -> writer.utf8(text));
+    }
+
+    private static List<String> texts(List<?> ranges) {
+        return ranges.stream().map(Object::toString).toList();
     }
 
     /**
@@ -140,105 +141,68 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
     }
 
     private static GrantExtension read(byte[] text) throws TrustException {
-        JsonNode json;
-        try {
-            json = MAPPER.readTree(text);
-        } catch (IOException e) {
-            throw malformed("is not JSON");
-        }
-        if (!json.isObject() || !json.path("v").isInt()) {
-            throw malformed("has no version");
-        }
-        if (json.path("v").intValue() != VERSION) {
-            throw malformed("is of version " + json.path("v").intValue() + ", ours is " + VERSION
-                    + "; upgrade the older of the two members");
-        }
-        Set<String> fields = new TreeSet<>();
-        json.fieldNames().forEachRemaining(fields::add);
-        if (!FIELDS.containsAll(fields)) {
-            throw malformed("has unknown fields");
-        }
-        Kind kind = kind(json.path("kind"));
-        boolean limited = fields.contains("role");
-        if (limited != fields.contains("domains") || limited != fields.contains("ports")) {
+        Fields fields = parse(text);
+        boolean limited = fields.role() != null;
+        if (limited != (fields.domains() != null) || limited != (fields.ports() != null)) {
             throw malformed("has a role without claims, or claims without a role");
         }
-        if (fields.contains("addresses") && (!limited || json.path("addresses").isEmpty())) {
-            throw malformed("has addresses without a role, or an empty list of them");
+        if (!limited && !fields.addresses().isEmpty()) {
+            throw malformed("has addresses without a role");
         }
-        boolean ends = fields.contains("joins-until");
-        if (kind == Kind.TOKEN ? !limited || !ends : ends) {
+        Long until = fields.joinsUntil();
+        if (fields.kind() == Kind.TOKEN ? !limited || until == null : until != null) {
             throw malformed("has an expiry although it is not a token, or has none although it is");
+        }
+        if (until != null && (until < 0 || until > MAX_SECOND)) {
+            throw malformed("has a malformed expiry");
+        }
+        if (!fields.credential().isEmpty() && !CredentialRef.isId(fields.credential())) {
+            throw malformed("has a malformed credential");
         }
         Grant grant = limited
                 ? new Grant(
-                        Optional.of(role(json.path("role"))),
-                        claims(json),
-                        ends ? Optional.of(until(json.path("joins-until"))) : Optional.empty())
+                        Optional.ofNullable(fields.role()),
+                        claims(fields),
+                        until == null ? Optional.empty() : Optional.of(Instant.ofEpochSecond(until)))
                 : Grant.FULL;
-        String credential = json.path("credential").asText();
-        if (json.has("credential") && !CredentialRef.isId(credential)) {
-            throw malformed("has a malformed credential");
-        }
-        return new GrantExtension(kind, grant, credential);
+        return new GrantExtension(fields.kind(), grant, fields.credential());
     }
 
-    private static Kind kind(JsonNode json) throws TrustException {
-        for (Kind kind : Kind.values()) {
-            if (kind.label.equals(json.textValue())) {
-                return kind;
+    private static Fields parse(byte[] text) throws TrustException {
+        try {
+            JsonNode json = MAPPER.readTree(text);
+            if (json.path("v").isInt() && json.path("v").intValue() != VERSION) {
+                throw malformed("is of version " + json.path("v").intValue() + ", ours is " + VERSION
+                        + "; upgrade the older of the two members");
             }
-        }
-        throw malformed("is of an unknown kind");
-    }
-
-    private static Role role(JsonNode json) throws TrustException {
-        for (Role role : Role.values()) {
-            if (label(role).equals(json.textValue())) {
-                return role;
+            Fields fields = JsonBinding.STANDARD.fromTree(json, Fields.class);
+            // The binding ignores unknown fields and nulls. They are found here, because they are not written back.
+            if (!MAPPER.readTree(JsonBinding.STANDARD.toText(fields)).equals(json)) {
+                throw malformed("has unknown or empty fields");
             }
+            return fields;
+        } catch (IOException e) {
+            throw malformed("is not JSON");
+        } catch (JsonBindingException e) {
+            throw malformed("is not valid: " + e.getMessage());
         }
-        throw malformed("has an unknown role");
     }
 
-    private static String label(Role role) {
-        return switch (role) {
-            case LOAD_BALANCER -> "load-balancer";
-            case BACKEND -> "backend";
-        };
-    }
-
-    private static Claims claims(JsonNode json) throws TrustException {
+    private static Claims claims(Fields fields) throws TrustException {
         List<PortRange> ports = new ArrayList<>();
-        for (String range : strings(json.path("ports"))) {
+        for (String range : Objects.requireNonNull(fields.ports())) {
             ports.add(range(range));
         }
         List<AddressRange> addresses = new ArrayList<>();
-        if (json.has("addresses")) {
-            for (String range : strings(json.path("addresses"))) {
-                addresses.add(AddressRange.parse(range).orElseThrow(() -> malformed("has a malformed address")));
-            }
+        for (String range : fields.addresses()) {
+            addresses.add(AddressRange.parse(range).orElseThrow(() -> malformed("has a malformed address")));
         }
-        Claims claims = new Claims(strings(json.path("domains")), ports, addresses);
+        Claims claims = new Claims(Objects.requireNonNull(fields.domains()), ports, addresses);
         Optional<String> broken = broken(claims);
         if (broken.isPresent()) {
             throw malformed(broken.get());
         }
         return claims;
-    }
-
-    private static List<String> strings(JsonNode json) throws TrustException {
-        List<String> strings = new ArrayList<>();
-        for (JsonNode element : json) {
-            if (!element.isTextual()) {
-                throw malformed("has a claim that is not a string");
-            }
-            strings.add(element.textValue());
-        }
-        if (!json.isArray()) {
-            throw malformed("has claims that are not a list");
-        }
-        return strings;
     }
 
     private static PortRange range(String text) throws TrustException {
@@ -252,16 +216,6 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
         } catch (IllegalArgumentException e) {
             throw malformed("has ports out of range");
         }
-    }
-
-    private static Instant until(JsonNode json) throws TrustException {
-        if (!json.isIntegralNumber()
-                || !json.canConvertToLong()
-                || json.longValue() < 0
-                || json.longValue() > MAX_SECOND) {
-            throw malformed("has a malformed expiry");
-        }
-        return Instant.ofEpochSecond(json.longValue());
     }
 
     /** The content of a DER value. Valid only if encoding it again gives the same bytes. */
