@@ -38,6 +38,11 @@ public final class WireCodec {
 
     /** Encodes a message. Does not check {@link WireLimits#MESSAGE_BYTES}; see {@link #fitting}. */
     public byte[] encode(WireMessage message) {
+        return bytes(toTree(message));
+    }
+
+    /** Returns a message as a tree, to be included in another document. */
+    public JsonNode toTree(WireMessage message) {
         ObjectNode json = mapper.createObjectNode();
         json.put("v", VERSION);
         if (message instanceof WireMessage.Announce announce) {
@@ -52,7 +57,16 @@ public final class WireCodec {
         } else {
             json.setAll((ObjectNode) BINDING.toTree(message, WireMessage.class));
         }
-        return bytes(json);
+        return json;
+    }
+
+    /** Reads a relayed announcement that another document includes, with the limits of a message. Empty if it is not valid. */
+    public Optional<WireMessage.RelayedAnnouncement> readRelayed(JsonNode json) {
+        byte[] encoded = bytes(json);
+        return decode(encoded, 0, encoded.length) instanceof DecodedMessage.Understood understood
+                        && understood.message() instanceof WireMessage.RelayedAnnouncement relayed
+                ? Optional.of(relayed)
+                : Optional.empty();
     }
 
     private byte[] bytes(JsonNode json) {

@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.process.state.ClusterMark;
 import io.scrimplb.app.core.process.state.SavedState;
@@ -12,21 +12,21 @@ import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.wire.DecodedMessage;
 import io.scrimplb.membership.wire.WireCodec;
 import io.scrimplb.membership.wire.WireMessage;
 import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonTrees;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +52,24 @@ public final class SavedBackends {
 
     /** Maximum characters of the file; backends that do not fit are left out. */
     private static final int MAX_CHARS = 3 << 20;
+
+    private static final JsonBinding BINDING = JsonBinding.STANDARD.withZeroForAbsent();
+
+    /** @param cluster the text of a {@link ClusterMark} */
+    private record Document(String cluster, Instant written, List<Entry> backends) {}
+
+    /**
+     * @param lastSeen null if the backend was in the cluster when the document was written
+     * @param told its announcement, as one load balancer relays it to another
+     * @param own marks the load balancer's own applications, which older files contain
+     */
+    private record Entry(
+            @Nullable Instant lastSeen,
+            String name,
+            String address,
+            int port,
+            JsonNode told,
+            @JsonInclude(NON_DEFAULT) boolean own) {}
 
     private final SavedState file;
     private final ClusterMark cluster;
@@ -80,11 +98,11 @@ public final class SavedBackends {
     public List<SavedBackend> readAll() {
         return file.read(text -> {
                     List<SavedBackend> all = new ArrayList<>();
-                    JsonNode json = mapper.readTree(text);
-                    for (JsonNode backend : json.path("backends")) {
-                        backend(backend, written(json)).ifPresent(all::add);
+                    Document document = BINDING.fromText(text, Document.class);
+                    for (Entry entry : document.backends()) {
+                        toBackend(entry, document.written()).ifPresent(all::add);
                     }
-                    return cluster.isSameCluster(json.path("cluster").asText()) ? all : List.<SavedBackend>of();
+                    return cluster.isSameCluster(document.cluster()) ? all : List.<SavedBackend>of();
                 })
                 .orElse(List.of());
     }
@@ -92,8 +110,8 @@ public final class SavedBackends {
     /** The same form for messages. The clock of the sender may be wrong, so only the ages of its dates count. */
     public Codec<List<SavedBackend>> codec() {
         return new Codec<>(known -> text(known, clock.instant()), text -> {
-            JsonNode json = mapper.readTree(text);
-            return backends(json, Duration.between(written(json), clock.instant()));
+            Document document = BINDING.fromText(text, Document.class);
+            return backends(document, Duration.between(document.written(), clock.instant()));
         });
     }
 
@@ -114,10 +132,7 @@ public final class SavedBackends {
     }
 
     private String text(List<SavedBackend> known, Instant now) {
-        ObjectNode json = mapper.createObjectNode();
-        json.put("cluster", cluster.text());
-        json.put("written", now.toString());
-        ArrayNode backends = json.putArray("backends");
+        List<Entry> entries = new ArrayList<>();
         int room = MAX_CHARS;
         // Members with join tokens must not take the room of others.
         List<SavedBackend> trustedFirst = known.stream()
@@ -126,78 +141,57 @@ public final class SavedBackends {
                 .toList();
         for (SavedBackend backend : trustedFirst) {
             Member member = backend.member();
-            byte[] encoded = codec.encode(
+            JsonNode told = codec.toTree(
                     new WireMessage.RelayedAnnouncement(member.id(), backend.announcement(), backend.facts()));
-            if (encoded.length > room) {
-                continue;
+            int size = mapper.text(told).getBytes(StandardCharsets.UTF_8).length;
+            if (size <= room) {
+                room -= size;
+                String address = member.address().getAddress().getHostAddress();
+                entries.add(new Entry(
+                        backend.lastSeen(),
+                        member.name(),
+                        address,
+                        member.address().getPort(),
+                        told,
+                        false));
             }
-            room -= encoded.length;
-            ObjectNode entry = backends.addObject();
-            if (backend.lastSeen() != null) {
-                entry.put("last-seen", backend.lastSeen().toString());
-            }
-            entry.put("name", member.name())
-                    .put("address", member.address().getAddress().getHostAddress())
-                    .put("port", member.address().getPort())
-                    .set("told", tree(encoded));
         }
-        return mapper.text(json);
+        return BINDING.toText(new Document(cluster.text(), now, entries));
     }
 
-    private JsonNode tree(byte[] encoded) {
-        try {
-            return mapper.readTree(encoded);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private List<SavedBackend> parse(String text) throws IOException {
-        JsonNode json = mapper.readTree(text);
-        wereNone = json.path("backends").size()
-                == json.path("backends").findValues("own").size();
-        String mark = json.path("cluster").asText();
-        if (!cluster.isSameCluster(mark) || written(json).plus(MAX_AGE).isBefore(clock.instant())) {
+    private List<SavedBackend> parse(String text) {
+        Document document = BINDING.fromText(text, Document.class);
+        wereNone = document.backends().stream().allMatch(Entry::own);
+        String mark = document.cluster();
+        if (!cluster.isSameCluster(mark) || document.written().plus(MAX_AGE).isBefore(clock.instant())) {
             return List.of();
         }
-        return backends(json, Duration.ZERO).stream()
+        return backends(document, Duration.ZERO).stream()
                 .filter(backend -> backend.facts().claims().unlimited() || cluster.keepsTokensOf(mark))
                 .toList();
     }
 
-    private static Instant written(JsonNode json) {
-        return Instant.parse(json.path("written").asText());
-    }
-
-    /** @param shift is added to its dates */
-    private List<SavedBackend> backends(JsonNode json, Duration shift) throws IOException {
+    /** @param shift is added to the dates in the document */
+    private List<SavedBackend> backends(Document document, Duration shift) {
         List<SavedBackend> known = new ArrayList<>();
-        for (JsonNode backend : json.path("backends")) {
-            Instant lastSeen = (backend.has("last-seen")
-                            ? Instant.parse(backend.path("last-seen").asText())
-                            : written(json))
+        for (Entry entry : document.backends()) {
+            Instant lastSeen = Objects.requireNonNullElse(entry.lastSeen(), document.written())
                     .plus(shift);
-            // Older files also have the load balancer's own applications.
-            if (!backend.has("own") && !lastSeen.plus(MAX_UNSEEN).isBefore(clock.instant())) {
-                backend(backend, lastSeen).ifPresent(known::add);
+            if (!entry.own() && !lastSeen.plus(MAX_UNSEEN).isBefore(clock.instant())) {
+                toBackend(entry, lastSeen).ifPresent(known::add);
             }
         }
         return known;
     }
 
-    private Optional<SavedBackend> backend(JsonNode json, Instant lastSeen) throws JsonProcessingException {
-        byte[] encoded = mapper.writeValueAsBytes(json.path("told"));
-        Optional<InetAddress> address = IpLiteral.parse(json.path("address").asText());
-        if (address.isPresent()
-                && codec.decode(encoded, 0, encoded.length) instanceof DecodedMessage.Understood understood
-                && understood.message() instanceof WireMessage.RelayedAnnouncement knowledge) {
-            Member member = new Member(
-                    knowledge.memberId(),
-                    json.path("name").asText(),
-                    Role.BACKEND,
-                    new InetSocketAddress(address.get(), json.path("port").asInt()));
-            return Optional.of(new SavedBackend(member, knowledge.announcement(), knowledge.facts(), lastSeen));
+    private Optional<SavedBackend> toBackend(Entry entry, Instant lastSeen) {
+        InetAddress address = IpLiteral.parse(entry.address()).orElse(null);
+        WireMessage.RelayedAnnouncement told = codec.readRelayed(entry.told()).orElse(null);
+        if (address == null || told == null) {
+            return Optional.empty();
         }
-        return Optional.empty();
+        Member member =
+                new Member(told.memberId(), entry.name(), Role.BACKEND, new InetSocketAddress(address, entry.port()));
+        return Optional.of(new SavedBackend(member, told.announcement(), told.facts(), lastSeen));
     }
 }

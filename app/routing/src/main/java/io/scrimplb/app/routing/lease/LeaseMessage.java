@@ -1,5 +1,9 @@
 package io.scrimplb.app.routing.lease;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.scrimplb.seed.io.JsonBinding;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -13,11 +17,11 @@ import java.util.Set;
  * @param answered nanoseconds since an endpoint last passed a health check, by id of the lease
  */
 record LeaseMessage(
-        List<Lease> leases,
-        Map<String, Long> ended,
-        List<Long> digest,
-        Set<Integer> wanted,
-        Map<String, Long> answered) {
+        @JsonInclude(NON_DEFAULT) @JsonBinding.SkipInvalid List<Lease> leases,
+        @JsonInclude(NON_DEFAULT) Map<String, Long> ended,
+        @JsonInclude(NON_DEFAULT) List<Long> digest,
+        @JsonInclude(NON_DEFAULT) Set<Integer> wanted,
+        @JsonInclude(NON_DEFAULT) Map<String, Long> answered) {
     LeaseMessage {
         leases = List.copyOf(leases);
         ended = Map.copyOf(ended);
