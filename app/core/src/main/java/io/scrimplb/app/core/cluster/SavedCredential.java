@@ -80,7 +80,7 @@ record SavedCredential(
     }
 
     Optional<ClusterSecret> secret() {
-        return secrets.stream().reduce((older, newer) -> newer);
+        return secrets.isEmpty() ? Optional.empty() : Optional.of(secrets.get(secrets.size() - 1));
     }
 
     SavedCredential withSecrets(List<ClusterSecret> next) {

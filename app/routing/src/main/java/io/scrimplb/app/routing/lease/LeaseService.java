@@ -109,16 +109,22 @@ public final class LeaseService implements Feature {
     }
 
     private List<LeasedEndpoint> restore(Optional<SavedLeases.Content> file) {
-        file.flatMap(content -> codec.read(content.text(), System.nanoTime())).ifPresent(known -> {
-            known.leases().stream()
-                    .filter(lease -> file.get().withTokens()
-                            || lease.endpoint().facts().claims().unlimited())
-                    .forEach(table::merge);
-            known.ended().forEach((id, version) -> table.mergeEnd(id, version, System.nanoTime()));
-        });
+        if (file.isPresent()) {
+            mergeSaved(file.get());
+        }
         opened = true;
         planExpiry();
         return table.leases().stream().map(Lease::endpoint).toList();
+    }
+
+    private void mergeSaved(SavedLeases.Content file) {
+        LeaseMessage known = codec.read(file.text(), System.nanoTime()).orElse(LeaseMessage.leases(List.of()));
+        for (Lease lease : known.leases()) {
+            if (file.withTokens() || lease.endpoint().facts().claims().unlimited()) {
+                table.merge(lease);
+            }
+        }
+        known.ended().forEach((id, version) -> table.mergeEnd(id, version, System.nanoTime()));
     }
 
     /** The applications of the earlier run, to be served from the start. Call it once, after {@link #start}. */

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,7 +85,7 @@ final class LeaseWriter {
         CompletableFuture<Optional<String>> waiting = stored;
         planned = false;
         var unused = saved.write(codec.write(
-                        new LeaseMessage(leases, ended, List.of(), Set.of(), Map.of()), address -> address, now))
+                        new LeaseMessage(leases, ended, List.of(), Set.of(), Map.of()), UnaryOperator.identity(), now))
                 .thenAccept(waiting::complete);
     }
 }

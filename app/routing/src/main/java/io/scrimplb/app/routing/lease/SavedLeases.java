@@ -43,7 +43,7 @@ public final class SavedLeases {
 
     /** What an earlier run wrote; empty if there is nothing, or if it is too old. */
     Optional<Content> read() {
-        return file.read(this::parse).flatMap(known -> known);
+        return file.read(this::parse).orElse(Optional.empty());
     }
 
     private Optional<Content> parse(String text) throws IOException {
