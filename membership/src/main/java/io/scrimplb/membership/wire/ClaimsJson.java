@@ -46,8 +46,12 @@ public final class ClaimsJson {
     }
 
     private static ObjectNode toTree(Claims claims) {
-        return JsonBinding.STANDARD.toTree(
-                new Texts(claims.domains(), texts(claims.ports()), texts(claims.addresses())));
+        return JsonBinding.STANDARD.toTree(texts(claims));
+    }
+
+    /** Returns the claims in the form in which they are written. */
+    public static Texts texts(Claims claims) {
+        return new Texts(claims.domains(), texts(claims.ports()), texts(claims.addresses()));
     }
 
     private static List<String> texts(List<?> ranges) {
@@ -82,8 +86,8 @@ public final class ClaimsJson {
         return AddressRange.parse(text).orElseThrow(() -> new IllegalArgumentException("not a range of addresses"));
     }
 
-    /** An empty list means that there is no limit, so a missing list must not be read as an empty one. */
-    private record Texts(
+    /** Claims as text. An empty list means that there is no limit, so a missing list must not be read as an empty one. */
+    public record Texts(
             @JsonProperty(required = true) List<String> domains,
             @JsonProperty(required = true) List<String> ports,
             @JsonInclude(NON_DEFAULT) List<String> addresses) {}

@@ -1,20 +1,18 @@
 package io.scrimplb.app.acme;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.acme.order.AcmeService;
 import io.scrimplb.app.acme.order.RenewalReply;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.seed.io.JsonTrees;
 import java.util.Optional;
 import java.util.function.Supplier;
 
 /** What operators can do with certificates. Thread-safe. */
 public final class CertificateResources {
     private final Supplier<Optional<AcmeService>> automatic;
-    private final JsonTrees json = new JsonTrees();
 
     private CertificateResources(Supplier<Optional<AcmeService>> automatic) {
         this.automatic = automatic;
@@ -26,7 +24,7 @@ public final class CertificateResources {
         return new Resource("POST", "/api/v1/certificates/{name}/renew", Access.OPERATE, resources::renew);
     }
 
-    private Reply renew(AdminRequest request) throws JsonProcessingException {
+    private Reply renew(AdminRequest request) {
         Optional<AcmeService> service = automatic.get();
         if (service.isEmpty()) {
             return Reply.text(404, "this load balancer orders no certificates; its configuration has no 'acme'");
@@ -40,7 +38,7 @@ public final class CertificateResources {
         }
         return switch (reply.outcome()) {
             case ACCEPTED ->
-                Reply.json(200, json.writeValueAsBytes(json.createObjectNode().put("message", reply.message())));
+                Reply.json(200, JsonNodeFactory.instance.objectNode().put("message", reply.message()));
             case REFUSED -> Reply.text(409, reply.message());
             case UNKNOWN -> Reply.text(404, reply.message());
         };

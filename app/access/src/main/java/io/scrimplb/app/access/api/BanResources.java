@@ -2,7 +2,6 @@ package io.scrimplb.app.access.api;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.access.abuse.Ban;
 import io.scrimplb.app.access.abuse.Bans;
 import io.scrimplb.app.access.abuse.Network;
@@ -11,9 +10,7 @@ import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.api.ReplicatedReply;
-import io.scrimplb.app.core.api.RevisionJson;
 import io.scrimplb.app.core.config.TokenFlags;
-import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
 import java.time.Duration;
@@ -54,6 +51,9 @@ public final class BanResources {
         }
     }
 
+    /** What the response to a ban or an unban has besides the fields of {@link ReplicatedReply}. */
+    public record Warnings(List<String> warnings) {}
+
     private final Bans bans;
     private final JsonTrees json = new JsonTrees();
 
@@ -91,7 +91,7 @@ public final class BanResources {
                 : Optional.empty();
         Page answer = new Page(
                 bans.count(false), bans.count(true), page.stream().map(Row::of).toList(), next);
-        return RevisionJson.reply(200, JsonBinding.STANDARD.toTree(answer));
+        return Reply.jsonLine(200, answer);
     }
 
     private Reply change(AdminRequest request, boolean banning) throws IOException {
@@ -111,9 +111,7 @@ public final class BanResources {
                                     who)
                             : bans.unban(networks, who))
                     .get(WAIT_SECONDS, TimeUnit.SECONDS);
-            ObjectNode answer = json.createObjectNode();
-            changed.warnings().forEach(answer.putArray("warnings")::add);
-            return ReplicatedReply.of(changed.replication(), answer);
+            return ReplicatedReply.of(changed.replication(), new Warnings(changed.warnings()));
         } catch (JsonProcessingException e) {
             return Reply.text(400, "the body is not JSON, or has more than " + MAX_ADDRESSES + " addresses");
         } catch (IllegalArgumentException e) {

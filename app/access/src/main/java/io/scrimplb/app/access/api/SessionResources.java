@@ -12,7 +12,6 @@ import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Caller;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.api.RevisionJson;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.store.credentials.AccessControl;
 import io.scrimplb.app.core.store.credentials.ConsoleSessions;
@@ -23,6 +22,7 @@ import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -58,6 +58,20 @@ public final class SessionResources {
 
     private static final Reply TOO_MANY =
             Reply.text(429, "too many logins were tried; try again in a moment").with("Retry-After", "5");
+
+    /**
+     * A link to the console.
+     *
+     * @param sshForward the argument for {@code ssh -L}, if other machines cannot open the URL
+     * @param ticket empty, like the role and the expiry, if the link logs nobody in
+     */
+    public record Link(
+            Optional<String> sshForward,
+            Optional<String> note,
+            String url,
+            Optional<String> ticket,
+            Optional<String> role,
+            Optional<Instant> expires) {}
 
     private final ConsoleSessions sessions;
     private final Supplier<Optional<ConsoleConfig>> config;
@@ -153,7 +167,7 @@ public final class SessionResources {
                 answer.put("login-url", LOGIN);
             }
         }
-        return RevisionJson.reply(200, answer);
+        return Reply.jsonLine(200, answer);
     }
 
     private Map<String, String> hashes() {
@@ -203,7 +217,7 @@ public final class SessionResources {
     }
 
     private Reply begun(ConsoleSessions.Issued session) {
-        return RevisionJson.reply(
+        return Reply.jsonLine(
                 200,
                 json.createObjectNode()
                         .put("token", session.text())
@@ -263,42 +277,52 @@ public final class SessionResources {
             return now(Reply.text(
                     409, "the console is served nowhere; set admin-address, or console.domain with certificates"));
         }
-        ObjectNode answer = json.createObjectNode();
-        String base = published.orElseGet(() -> adminUrl(admin.orElseThrow(), answer));
+        String base = published.orElseGet(() -> adminUrl(admin.orElseThrow()));
+        Optional<String> forward = published.isPresent() ? Optional.empty() : sshForward(admin.orElseThrow());
         if (!sessions.arePossible()) {
-            answer.put(
-                    "note",
+            Optional<String> note = Optional.of(
                     "this link logs nobody in, because the cluster has no secret; to make changes in the console, set cluster-secret or admin-token");
-            return now(RevisionJson.reply(200, answer.put("url", base + "/")));
+            return now(Reply.jsonLine(
+                    200, new Link(forward, note, base + "/", Optional.empty(), Optional.empty(), Optional.empty())));
         }
-        if (published.isEmpty() && config.get().flatMap(ConsoleConfig::domain).isPresent()) {
-            answer.put("note", "the console is not served at its domain; 'scrimp status' says why");
-        }
+        Optional<String> note = published.isEmpty()
+                        && config.get().flatMap(ConsoleConfig::domain).isPresent()
+                ? Optional.of("the console is not served at its domain; 'scrimp status' says why")
+                : Optional.empty();
         return sessions.ticket(new ConsoleSessions.User(LINK_USER, operator, ""))
                 .thenApply(ticket -> {
-                    answer.put("url", base + LANDING + ticket.text())
-                            .put("ticket", ticket.text())
-                            .put("role", role);
-                    return RevisionJson.reply(
-                            200, answer.put("expires", ticket.expires().toString()));
+                    String url = base + LANDING + ticket.text();
+                    return Reply.jsonLine(
+                            200,
+                            new Link(
+                                    forward,
+                                    note,
+                                    url,
+                                    Optional.of(ticket.text()),
+                                    Optional.of(role),
+                                    Optional.of(ticket.expires())));
                 });
     }
 
     /** Makes a link that logs an operator in at this admin address, once and within ten minutes. Needs a cluster secret. */
     public CompletableFuture<String> operatorLink(InetSocketAddress admin) {
         return sessions.ticket(new ConsoleSessions.User(LINK_USER, true, ""))
-                .thenApply(ticket -> adminUrl(admin, json.createObjectNode()) + LANDING + ticket.text());
+                .thenApply(ticket -> adminUrl(admin) + LANDING + ticket.text());
     }
 
-    /** @param answer gets what SSH has to forward, if other machines cannot open the URL */
-    private static String adminUrl(InetSocketAddress bound, ObjectNode answer) {
-        InetSocketAddress address =
-                bound.getAddress().isAnyLocalAddress() ? new InetSocketAddress("127.0.0.1", bound.getPort()) : bound;
-        String text = AddressText.of(address);
-        if (address.getAddress().isLoopbackAddress()) {
-            answer.put("ssh-forward", (text.startsWith("127.0.0.1:") ? address.getPort() : text) + ":" + text);
-        }
-        return "http://" + text;
+    private static String adminUrl(InetSocketAddress bound) {
+        return "http://" + AddressText.of(reachable(bound));
+    }
+
+    private static InetSocketAddress reachable(InetSocketAddress bound) {
+        return bound.getAddress().isAnyLocalAddress() ? new InetSocketAddress("127.0.0.1", bound.getPort()) : bound;
+    }
+
+    private static Optional<String> sshForward(InetSocketAddress bound) {
+        String text = AddressText.of(reachable(bound));
+        return reachable(bound).getAddress().isLoopbackAddress()
+                ? Optional.of((text.startsWith("127.0.0.1:") ? bound.getPort() : text) + ":" + text)
+                : Optional.empty();
     }
 
     private CompletableFuture<Reply> hash(AdminRequest request) throws IOException {
@@ -312,7 +336,7 @@ public final class SessionResources {
                 .map(checks -> checks.hash(password))
                 .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()))
                 .thenApply(made -> made.map(hash ->
-                                RevisionJson.reply(200, json.createObjectNode().put("hash", hash)))
+                                Reply.jsonLine(200, json.createObjectNode().put("hash", hash)))
                         .orElse(Reply.BUSY));
     }
 }

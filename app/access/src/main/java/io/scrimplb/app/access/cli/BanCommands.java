@@ -6,15 +6,14 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.access.abuse.Network;
 import io.scrimplb.app.access.api.BanResources;
+import io.scrimplb.app.core.api.ReplicatedReply;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
-import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.TokenFlags;
-import io.scrimplb.membership.Role;
 import io.scrimplb.seed.io.IoErrorText;
 import io.scrimplb.seed.io.JsonBinding;
 import java.io.BufferedReader;
@@ -26,8 +25,10 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -56,7 +57,7 @@ public record BanCommands(CommandContext context) {
                 "TIME",
                 "How long it lasts, such as 10m, 1h or 7d. Default: until 'scrimp unban'",
                 TokenFlags::ttl);
-        return changing(spec, BANS, "Banned", () -> Optional.ofNullable(length.getValue()));
+        return changing(spec, BANS, "Banned", () -> CommandSpecs.value(length));
     }
 
     public CommandSpec unban() {
@@ -74,32 +75,34 @@ public record BanCommands(CommandContext context) {
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec named =
                 addresses(spec, "0..*", "An IPv4 or IPv6 address, or a network such as 203.0.113.0/24");
-        OptionSpec file = OptionSpec.builder("--file")
-                .paramLabel("FILE")
-                .type(String.class)
-                .description("Reads one address from each line; # and ; begin a comment. - is standard input")
-                .build();
-        spec.addOption(file);
+        Supplier<Optional<String>> file = CommandSpecs.option(
+                spec,
+                "FILE",
+                "Reads one address from each line; # and ; begin a comment. - is standard input",
+                "--file");
         return CommandSpecs.runs(spec, () -> {
             List<Network> all = new ArrayList<>(given(named));
-            String path = file.getValue();
-            if (path != null) {
-                read(path, all);
+            if (file.get().isPresent()) {
+                read(file.get().get(), all);
             } else if (all.isEmpty()) {
                 throw new ParameterException(spec.commandLine(), "an address is missing; name one, or give --file");
             }
             all.sort(Network.BY_SHARD);
-            ProcessApi process = loadBalancer(flags);
-            JsonNode worst = JsonNodeFactory.instance.objectNode().put("message", "the list is empty");
+            ProcessApi process = context.loadBalancer(flags);
+            ReplicatedReply worst = new ReplicatedReply("the list is empty", false, List.of(), Map.of());
             for (int from = 0; from < all.size(); from += BanResources.MAX_ADDRESSES) {
                 JsonNode answer = send(process, resource, all, from, length.get());
-                answer.path("warnings").forEach(line -> context.err().println("scrimp: warning: " + line.asText()));
-                worst = answer.path("missing").size() >= worst.path("missing").size() ? answer : worst;
+                for (String line :
+                        ProcessApi.bind(answer, BanResources.Warnings.class).warnings()) {
+                    context.err().println("scrimp: warning: " + line);
+                }
+                ReplicatedReply stored = ProcessApi.bind(answer, ReplicatedReply.class);
+                worst = stored.missing().size() >= worst.missing().size() ? stored : worst;
             }
             context.out()
                     .println(done + " " + (all.size() == 1 ? all.get(0) : all.size() + " addresses")
                             + length.get().map(time -> " for " + time).orElse("") + ": "
-                            + worst.path("message").asText());
+                            + worst.message());
             return ExitCode.OK;
         });
     }
@@ -134,7 +137,7 @@ public record BanCommands(CommandContext context) {
                 }
             }
         } catch (IOException e) {
-            throw new CommandFailure(ExitCode.FAILURE, path + " cannot be read: " + IoErrorText.text(e));
+            throw new CommandFailure(path + " cannot be read: " + IoErrorText.text(e));
         } catch (IllegalArgumentException e) {
             throw new CommandFailure(
                     ExitCode.USAGE, path + ":" + number + ": " + e.getMessage() + "; nothing has changed");
@@ -146,15 +149,13 @@ public record BanCommands(CommandContext context) {
                 "bans", "Lists the bans.", "", "Example:  scrimp bans", "          scrimp bans 203.0.113.7 --json");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec named = addresses(spec, "0..1", "Lists only the bans that keep this address out");
-        OptionSpec json =
-                OptionSpec.builder("--json").description("Prints JSON").build();
-        spec.addOption(json);
+        BooleanSupplier json = CommandSpecs.flag(spec, "Prints JSON", "--json");
         return CommandSpecs.runs(spec, () -> {
             String query = given(named).stream()
                     .findFirst()
                     .map(one -> "?address=" + one)
                     .orElse("");
-            print(loadBalancer(flags), query, Boolean.TRUE.equals(json.getValue()));
+            print(context.loadBalancer(flags), query, json.getAsBoolean());
             return ExitCode.OK;
         });
     }
@@ -212,9 +213,5 @@ public record BanCommands(CommandContext context) {
         } catch (IllegalArgumentException e) {
             throw new CommandFailure(ExitCode.USAGE, CommandSpecs.oneLine(e));
         }
-    }
-
-    private ProcessApi loadBalancer(ConfigFlags flags) throws ConfigException {
-        return ProcessApi.of(context.locate(flags), Role.LOAD_BALANCER);
     }
 }

@@ -10,9 +10,7 @@ import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
-import io.scrimplb.membership.Role;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -35,13 +33,12 @@ public record ConsoleCommand(CommandContext context) {
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints JSON", "--json");
         return CommandSpecs.runs(spec, () -> {
             ObjectNode request = JsonNodeFactory.instance.objectNode();
-            Optional.ofNullable(role.<String>getValue()).ifPresent(text -> request.put("role", text));
-            JsonNode link =
-                    ProcessApi.of(context.locate(flags), Role.LOAD_BALANCER).post(SessionResources.TICKETS, request);
+            CommandSpecs.<String>value(role).ifPresent(text -> request.put("role", text));
+            JsonNode link = context.loadBalancer(flags).post(SessionResources.TICKETS, request);
             if (json.getAsBoolean()) {
                 context.out().println(link.toPrettyString());
             } else {
-                print(link);
+                print(ProcessApi.bind(link, SessionResources.Link.class));
             }
             return ExitCode.OK;
         });
@@ -55,20 +52,16 @@ public record ConsoleCommand(CommandContext context) {
     }
 
     /** Only the link goes to the standard output. The rest is needed also without a terminal, as with {@code ssh HOST scrimp console}. */
-    private void print(JsonNode link) {
-        context.out().println(link.path("url").asText());
+    private void print(SessionResources.Link link) {
+        context.out().println(link.url());
         context.out().flush();
-        if (link.has("note")) {
-            context.err().println("Note: " + link.path("note").asText());
-        }
-        if (link.has("ticket")) {
+        link.note().ifPresent(note -> context.err().println("Note: " + note));
+        if (link.ticket().isPresent()) {
             context.hint("\nIt logs in once, within ten minutes.");
         }
-        if (link.has("ssh-forward")) {
-            context.err()
-                    .println("On another computer, first run there:  ssh -L "
-                            + link.path("ssh-forward").asText() + " " + sshTarget());
-        }
+        link.sshForward()
+                .ifPresent(ports -> context.err()
+                        .println("On another computer, first run there:  ssh -L " + ports + " " + sshTarget()));
     }
 
     /** The user and the address with which this shell was reached, as far as sudo has left them. */

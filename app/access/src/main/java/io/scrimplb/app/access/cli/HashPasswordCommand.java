@@ -10,56 +10,44 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /** {@code scrimp hash-password}. It takes no password as an argument, which other users and the shell's history would see. */
-public final class HashPasswordCommand implements Callable<Integer> {
+public record HashPasswordCommand(CommandContext context) {
 
-    private final CommandContext context;
-    private final CommandSpec spec;
-
-    /** Takes what somebody writes anyway, so that no error message repeats it. */
-    private final PositionalParamSpec arguments = PositionalParamSpec.builder()
-            .arity("0..*")
-            .type(String[].class)
-            .hidden(true)
-            .build();
-
-    public HashPasswordCommand(CommandContext context) {
-        this.context = context;
-        this.spec = CommandSpecs.create(
+    public CommandSpec spec() {
+        CommandSpec spec = CommandSpecs.create(
                 "hash-password",
                 "Prints the hash of a password, for the filter auth.",
-                this,
                 "",
                 "Without a terminal, it reads the first line of its standard input.",
                 "",
                 "Example:  scrimp hash-password",
                 "          \"filters\": [ { \"auth\": { \"users\": { \"anna\": \"HASH\" } } } ]");
+        // This takes whatever arguments somebody writes anyway, so that no error message repeats them.
+        PositionalParamSpec arguments = PositionalParamSpec.builder()
+                .arity("0..*")
+                .type(String[].class)
+                .hidden(true)
+                .build();
         spec.addPositional(arguments);
-    }
-
-    public CommandSpec spec() {
-        return spec;
-    }
-
-    @Override
-    public Integer call() throws IOException {
-        if (arguments.getValue() != null) {
-            throw new CommandFailure(
-                    ExitCode.USAGE, "other users could see a password among the arguments; run the command without it");
-        }
-        byte[] password = password();
-        if (password.length == 0 || password.length > Bcrypt.MAX_PASSWORD_BYTES) {
-            throw new CommandFailure(
-                    ExitCode.USAGE,
-                    "the password is " + (password.length == 0 ? "empty" : "too long") + "; use 1 to "
-                            + Bcrypt.MAX_PASSWORD_BYTES + " bytes");
-        }
-        context.out().println(Bcrypt.hash(password));
-        return ExitCode.OK;
+        return CommandSpecs.runs(spec, () -> {
+            if (arguments.getValue() != null) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "other users could see a password among the arguments; run the command without it");
+            }
+            byte[] password = password();
+            if (password.length == 0 || password.length > Bcrypt.MAX_PASSWORD_BYTES) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "the password is " + (password.length == 0 ? "empty" : "too long") + "; use 1 to "
+                                + Bcrypt.MAX_PASSWORD_BYTES + " bytes");
+            }
+            context.out().println(Bcrypt.hash(password));
+            return ExitCode.OK;
+        });
     }
 
     private byte[] password() throws IOException {
@@ -70,7 +58,7 @@ public final class HashPasswordCommand implements Callable<Integer> {
         try (Terminal.Modes restored = hidden.get()) {
             byte[] first = ask("Password: ");
             if (!Arrays.equals(first, ask("Once more: "))) {
-                throw new CommandFailure(ExitCode.FAILURE, "the two passwords differ; try again");
+                throw new CommandFailure("the two passwords differ; try again");
             }
             return first;
         }

@@ -12,14 +12,13 @@ import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Caller;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.api.Decision;
 import io.scrimplb.app.core.config.ApplicationTarget;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
-import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -37,7 +36,7 @@ import java.util.function.Function;
 
 /** {@code /api/v1/deploys}: deploys the applications of this machine. Thread-safe. */
 public final class DeployResources {
-    private static final String DEPLOYS = "/api/v1/deploys";
+    public static final String DEPLOYS = "/api/v1/deploys";
 
     /** Less than commands wait for a change. */
     private static final long WAIT_SECONDS = 15;
@@ -55,9 +54,6 @@ public final class DeployResources {
      * @param running names of those with a deploy in progress
      */
     public record Listing(SortedSet<String> applications, SortedSet<String> running) {}
-
-    /** Has the form in which load balancers answer a decision about a version. */
-    private record Decision(String message, List<String> effects) {}
 
     private final Deploys deploys;
     private final ApplicationChanges changes;
@@ -162,8 +158,8 @@ public final class DeployResources {
         return answer(deploys.renew(request.variable("name"), id.get(), signal.get()), DeployResources::ok);
     }
 
-    private static Reply ok(Record answer) {
-        return Reply.json(200, JsonBinding.STANDARD.toText(answer).getBytes(StandardCharsets.UTF_8));
+    private static Reply ok(Object answer) {
+        return Reply.json(200, answer);
     }
 
     private Reply decide(AdminRequest request, boolean promote) throws IOException {

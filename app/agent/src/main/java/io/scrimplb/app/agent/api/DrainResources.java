@@ -1,20 +1,17 @@
 package io.scrimplb.app.agent.api;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.routing.condition.DrainControl;
 import io.scrimplb.app.routing.condition.DrainStatus;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
@@ -24,16 +21,24 @@ import java.util.function.Supplier;
  * Thread-safe.
  */
 public final class DrainResources {
-    private static final String DRAIN = "/api/v1/drain";
-    private static final String UNDRAIN = "/api/v1/undrain";
+    public static final String DRAIN = "/api/v1/drain";
+    public static final String UNDRAIN = "/api/v1/undrain";
 
     private static final Reply NO_BACKEND = Reply.text(
             404,
             "this is a load balancer without applications of its own; drain a backend with scrimp drain --backend NAME, or with"
                     + " PATCH /api/v1/config/members/NAME");
 
+    /** The response of all three resources. {@link DrainStatus} describes its fields. */
+    public record Progress(
+            SortedSet<String> draining,
+            SortedMap<String, Integer> inFlight,
+            SortedMap<String, Integer> streams,
+            List<String> loadBalancers,
+            List<String> unanswered,
+            List<String> unreachable) {}
+
     private final Supplier<Optional<DrainControl>> controls;
-    private final JsonFactory json = new JsonFactory();
 
     private DrainResources(Supplier<Optional<DrainControl>> controls) {
         this.controls = controls;
@@ -48,13 +53,13 @@ public final class DrainResources {
                 new Resource("POST", UNDRAIN, Access.OPERATE, resources::change));
     }
 
-    private Reply status() throws IOException {
+    private Reply status() {
         Optional<DrainControl> control = controls.get();
         return control.isEmpty() ? NO_BACKEND : reply(control.get().status());
     }
 
     /** Drains, or takes that back. The parameter {@code app} may name one application. */
-    private Reply change(AdminRequest request) throws IOException {
+    private Reply change(AdminRequest request) {
         Optional<DrainControl> control = controls.get();
         if (control.isEmpty()) {
             return NO_BACKEND;
@@ -76,34 +81,15 @@ public final class DrainResources {
         return reply(request.path().equals(DRAIN) ? backend.drain(name) : backend.undrain(name));
     }
 
-    private Reply reply(DrainStatus status) throws IOException {
-        ByteArrayOutputStream buffer = new ByteArrayOutputStream();
-        try (JsonGenerator out = json.createGenerator(buffer)) {
-            out.writeStartObject();
-            write(out, "draining", new TreeSet<>(status.applications()));
-            out.writeObjectFieldStart("in-flight");
-            for (Map.Entry<String, Integer> entry : new TreeMap<>(status.inFlight()).entrySet()) {
-                out.writeNumberField(entry.getKey(), entry.getValue());
-            }
-            out.writeEndObject();
-            out.writeObjectFieldStart("streams");
-            for (Map.Entry<String, Integer> entry : new TreeMap<>(status.streams()).entrySet()) {
-                out.writeNumberField(entry.getKey(), entry.getValue());
-            }
-            out.writeEndObject();
-            write(out, "load-balancers", status.loadBalancers());
-            write(out, "unanswered", status.unanswered());
-            write(out, "unreachable", status.unreachable());
-            out.writeEndObject();
-        }
-        return Reply.json(200, buffer.toByteArray());
-    }
-
-    private static void write(JsonGenerator out, String field, Collection<String> texts) throws IOException {
-        out.writeArrayFieldStart(field);
-        for (String text : texts) {
-            out.writeString(text);
-        }
-        out.writeEndArray();
+    private static Reply reply(DrainStatus status) {
+        return Reply.json(
+                200,
+                new Progress(
+                        new TreeSet<>(status.applications()),
+                        new TreeMap<>(status.inFlight()),
+                        new TreeMap<>(status.streams()),
+                        status.loadBalancers(),
+                        status.unanswered(),
+                        status.unreachable()));
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.agent.api;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -9,7 +10,6 @@ import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.api.Confirmation;
-import io.scrimplb.app.core.api.RevisionJson;
 import io.scrimplb.app.core.config.ApplicationFlag;
 import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.membership.Placement;
@@ -32,6 +32,17 @@ public final class LocalApplicationResources {
             403,
             "only the user of this process and root may add and remove its applications; run the command on its machine as one of them, log in with the link of 'scrimp console', or send the admin-token");
 
+    /** @param replaces the earlier definition of the application, if it was different */
+    public record Added(
+            Optional<String> replaces,
+            @JsonUnwrapped Confirmation.Report effects,
+            List<String> urls,
+            List<String> notes) {}
+
+    /** @param letIn whether the application stays, and only its endpoints that were left out are let in */
+    public record Removed(
+            String message, boolean letIn, @JsonUnwrapped Confirmation.Report effects, List<String> notes) {}
+
     private final ApplicationChanges changes;
     private final JsonTrees json = new JsonTrees();
 
@@ -52,7 +63,7 @@ public final class LocalApplicationResources {
         ArrayNode all = answer.putArray("applications");
         changes.added()
                 .forEach((name, flag) -> all.addObject().put("name", name).put("application", flag.text()));
-        return RevisionJson.reply(200, answer);
+        return Reply.jsonLine(200, answer);
     }
 
     /** One change at a time, so that none comes between another one and its preview. */
@@ -69,23 +80,18 @@ public final class LocalApplicationResources {
                         "a directory or socket can be added only on the machine itself; run scrimp add there, as the user of the process or with sudo");
             }
             Effects effects = changes.effectsOfAdding(flag);
-            ObjectNode answer =
-                    Confirmation.isDryRun(request) ? Confirmation.preview(effects) : json.createObjectNode();
-            Optional.ofNullable(changes.added().get(flag.name()))
+            Optional<String> replaces = Optional.ofNullable(changes.added().get(flag.name()))
                     .filter(before -> !before.equals(flag))
-                    .ifPresent(before -> answer.put("replaces", before.text()));
+                    .map(ApplicationFlag::text);
             Optional<Reply> unsaved = Confirmation.isDryRun(request)
-                    ? Optional.of(RevisionJson.reply(200, answer))
+                    ? Optional.of(Reply.jsonLine(200, Confirmation.preview(effects, replaces)))
                     : Confirmation.refusal(request, effects);
             if (unsaved.isPresent()) {
                 return unsaved.get();
             }
             Placement served = changes.add(flag);
             log.info("{} has added the application {}", request.caller().name(), flag.text());
-            Confirmation.write(effects, answer);
-            served.urls().forEach(answer.putArray("urls")::add);
-            served.notes().forEach(answer.putArray("notes")::add);
-            return Reply.json(200, json.writeValueAsBytes(answer));
+            return Reply.json(200, new Added(replaces, Confirmation.Report.of(effects), served.urls(), served.notes()));
         } catch (JsonProcessingException e) {
             return Reply.text(400, "the body is not JSON; send {\"application\": \"NAME=PORT,DOMAIN\"}");
         } catch (IllegalArgumentException e) {
@@ -107,7 +113,7 @@ public final class LocalApplicationResources {
             }
             Effects effects = removal.effects();
             Optional<Reply> unsaved = Confirmation.isDryRun(request)
-                    ? Optional.of(RevisionJson.reply(200, Confirmation.preview(effects)))
+                    ? Optional.of(Reply.jsonLine(200, Confirmation.preview(effects, Optional.empty())))
                     : Confirmation.refusal(request, effects);
             if (unsaved.isPresent()) {
                 return unsaved.get();
@@ -115,12 +121,8 @@ public final class LocalApplicationResources {
             List<String> notes = changes.remove(name);
             String done = removal.letsIn() ? "let in the endpoints that were left out of" : "removed";
             log.info("{} has {} the application {}", request.caller().name(), done, name);
-            ObjectNode answer = json.createObjectNode()
-                    .put("message", removal.letsIn() ? "let in" : "removed")
-                    .put("let-in", removal.letsIn());
-            Confirmation.write(effects, answer);
-            notes.forEach(answer.putArray("notes")::add);
-            return RevisionJson.reply(200, answer);
+            String message = removal.letsIn() ? "let in" : "removed";
+            return Reply.jsonLine(200, new Removed(message, removal.letsIn(), Confirmation.Report.of(effects), notes));
         } catch (ApplicationChanges.RefusedException e) {
             return Reply.text(409, String.valueOf(e.getMessage()));
         }

@@ -1,8 +1,10 @@
 package io.scrimplb.app.agent.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.agent.api.LocalApplicationResources;
+import io.scrimplb.app.agent.api.LocalApplicationResources.Added;
+import io.scrimplb.app.agent.api.LocalApplicationResources.Removed;
+import io.scrimplb.app.core.api.Confirmation.Preview;
 import io.scrimplb.app.core.api.ReloadResource;
 import io.scrimplb.app.core.cli.AdminClient;
 import io.scrimplb.app.core.cli.CommandContext;
@@ -10,6 +12,7 @@ import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.ProcessSearch;
 import io.scrimplb.app.core.config.ApplicationFlag;
 import io.scrimplb.app.core.config.ConfigException;
@@ -64,12 +67,10 @@ public record ApplicationCommands(CommandContext context) {
             if (!reply.ok()) {
                 throw failure(process, reply, refused);
             }
-            JsonNode answer = reply.json();
-            List<String> urls = new ArrayList<>();
-            answer.path("urls").forEach(url -> urls.add(url.asText()));
-            context.out().println(flag.name() + " is served at " + String.join(", ", urls));
-            printNotes(answer.path("takes-away"));
-            printNotes(answer.path("notes"));
+            Added added = ProcessApi.bind(reply.json(), Added.class);
+            context.out().println(flag.name() + " is served at " + String.join(", ", added.urls()));
+            printNotes(added.effects().takesAway());
+            printNotes(added.notes());
             return ExitCode.OK;
         });
     }
@@ -86,27 +87,26 @@ public record ApplicationCommands(CommandContext context) {
         if (!tried.ok()) {
             return tried;
         }
-        JsonNode preview = tried.json();
+        Preview preview = ProcessApi.bind(tried.json(), Preview.class);
         List<String> losses = new ArrayList<>();
-        if (preview.has("replaces")) {
-            losses.add("it replaces " + preview.path("replaces").asText());
-        } else if (!preview.path("needs-confirmation").asBoolean()) {
+        if (preview.replaces().isPresent()) {
+            losses.add("it replaces " + preview.replaces().get());
+        } else if (!preview.effects().needsConfirmation()) {
             return send(process, change.method(), change.path(), change.body());
         }
-        preview.path("takes-away").forEach(line -> losses.add(line.asText()));
+        losses.addAll(preview.effects().takesAway());
         if (!context.interactive().getAsBoolean()) {
-            throw new CommandFailure(
-                    ExitCode.FAILURE, change.refused() + String.join("; ", losses) + "; add --yes if you want that");
+            throw new CommandFailure(change.refused() + String.join("; ", losses) + "; add --yes if you want that");
         }
         losses.forEach(context.err()::println);
         if (!context.confirms("Go on?")) {
-            throw new CommandFailure(ExitCode.FAILURE, change.refused() + "nothing was changed");
+            throw new CommandFailure(change.refused() + "nothing was changed");
         }
         return change(process, change, true);
     }
 
-    private void printNotes(JsonNode lines) {
-        lines.forEach(line -> context.out().println("note: " + line.asText()));
+    private void printNotes(List<String> lines) {
+        lines.forEach(line -> context.out().println("note: " + line));
     }
 
     private static ApplicationFlag parse(String text) {
@@ -136,7 +136,7 @@ public record ApplicationCommands(CommandContext context) {
         return CommandSpecs.runs(spec, () -> {
             String name = QuotedText.line(named.getValue());
             String target = LocalApplicationResources.PATH + "/" + URLEncoder.encode(name, StandardCharsets.UTF_8);
-            List<JsonNode> removed = new ArrayList<>();
+            List<Removed> removed = new ArrayList<>();
             List<String> elsewhere = new ArrayList<>();
             String refused = name + " is not removed: ";
             for (AdminClient process : search(flags).all()) {
@@ -148,22 +148,19 @@ public record ApplicationCommands(CommandContext context) {
                     throw failure(process, reply, refused);
                 }
                 if (reply.ok()) {
-                    removed.add(reply.json());
+                    removed.add(ProcessApi.bind(reply.json(), Removed.class));
                 }
             }
             if (removed.isEmpty()) {
-                throw new CommandFailure(
-                        ExitCode.FAILURE,
-                        "this machine has no application " + name
-                                + "; scrimp status shows which machine or static backend offers it");
+                throw new CommandFailure("this machine has no application " + name
+                        + "; scrimp status shows which machine or static backend offers it");
             }
-            boolean letIn =
-                    removed.stream().allMatch(answer -> answer.path("let-in").asBoolean());
+            boolean letIn = removed.stream().allMatch(Removed::letIn);
             context.out()
                     .println(letIn ? "let in the endpoints of " + name + " that were left out" : "removed " + name);
-            for (JsonNode answer : removed) {
-                printNotes(answer.path("takes-away"));
-                printNotes(answer.path("notes"));
+            for (Removed answer : removed) {
+                printNotes(answer.effects().takesAway());
+                printNotes(answer.notes());
             }
             if (!letIn) {
                 elsewhere.forEach(why -> context.out().println("note: the backend still offers it: " + why));
@@ -188,7 +185,7 @@ public record ApplicationCommands(CommandContext context) {
             for (AdminClient process : processes) {
                 AdminClient.Reply reply = send(process, "POST", ReloadResource.PATH, "");
                 if (!reply.ok() && reply.status() != ReloadResource.INVALID) {
-                    throw new CommandFailure(ExitCode.FAILURE, process.refusal(reply));
+                    throw new CommandFailure(process.refusal(reply));
                 }
                 (reply.ok() ? context.out() : context.err())
                         .println((processes.size() > 1 ? process.address() + ": " : "") + reply.text());
@@ -216,10 +213,8 @@ public record ApplicationCommands(CommandContext context) {
     private ProcessSearch search(ConfigFlags flags) throws ConfigException {
         ProcessSearch search = ProcessSearch.of(context.locate(flags));
         if (search.all().isEmpty()) {
-            throw new CommandFailure(
-                    ExitCode.FAILURE,
-                    "no load balancer or backend answers at " + search.places() + "; start one with 'scrimp lb', or "
-                            + ProcessSearch.ADVICE);
+            throw new CommandFailure("no load balancer or backend answers at " + search.places()
+                    + "; start one with 'scrimp lb', or " + ProcessSearch.ADVICE);
         }
         return search;
     }
@@ -228,15 +223,13 @@ public record ApplicationCommands(CommandContext context) {
         try {
             return process.send(method, target, body, ANSWER);
         } catch (IOException e) {
-            throw new CommandFailure(
-                    ExitCode.FAILURE,
-                    process.address() + " does not answer (" + IoErrorText.text(e)
-                            + "); scrimp status shows whether anything has changed");
+            throw new CommandFailure(process.address() + " does not answer (" + IoErrorText.text(e)
+                    + "); scrimp status shows whether anything has changed");
         }
     }
 
     private static CommandFailure failure(AdminClient process, AdminClient.Reply reply, String what) {
         boolean explained = reply.status() == CONFLICT || reply.status() == INVALID;
-        return new CommandFailure(ExitCode.FAILURE, what + (explained ? reply.text() : process.refusal(reply)));
+        return new CommandFailure(what + (explained ? reply.text() : process.refusal(reply)));
     }
 }

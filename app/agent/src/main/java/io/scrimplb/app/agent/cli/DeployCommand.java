@@ -24,99 +24,94 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParameterException;
 
 /** {@code scrimp deploy}. The process of the application does the work; {@link DeploySession} follows it. */
-public final class DeployCommand implements Callable<Integer> {
-    static final String DEPLOYS = "/api/v1/deploys";
+public record DeployCommand(CommandContext context) {
 
     private static final Duration ANSWER = Duration.ofSeconds(20);
 
-    private final CommandContext context;
-    private final CommandSpec spec;
-    private final ConfigFlags flags;
-    private final PositionalParamSpec application;
-    private final PositionalParamSpec command;
-
-    /** Those that become a field of the request, which has the same name. */
-    private final List<OptionSpec> options = new ArrayList<>();
-
-    public DeployCommand(CommandContext context) {
-        this.context = context;
-        this.spec = CommandSpecs.create(
+    public CommandSpec spec() {
+        CommandSpec spec = CommandSpecs.create(
                 "deploy",
                 "Restarts an application, or moves it to a new port, without losing a request.\nRun it on the machine of the application."
                         + " With a command, requests wait while the command restarts the application. With --to, they go to the new target as soon as that is healthy.",
-                this,
                 "",
                 "Example:  scrimp deploy blog -- systemctl restart blog",
                 "          scrimp deploy blog --to 3001 && systemctl stop blog@3000",
                 "Exit code 0: it serves, and an old target may be stopped. 1: it is not healthy,",
                 "and an old target stays. A command that fails passes its own code on.");
-        this.flags = new ConfigFlags(spec).withProcessAddress();
-        this.application = PositionalParamSpec.builder()
-                .index("0")
-                .required(true)
-                .paramLabel("APP")
-                .type(String.class)
-                .description("Name of the application")
-                .build();
-        this.command = PositionalParamSpec.builder()
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
+        Supplier<Optional<String>> application = CommandSpecs.argument(spec, "APP", true, "Name of the application");
+        PositionalParamSpec command = PositionalParamSpec.builder()
                 .index("1..*")
                 .arity("0..*")
                 .paramLabel("COMMAND")
                 .type(String[].class)
                 .description("After --: the command that restarts it")
                 .build();
-        spec.addPositional(application).addPositional(command);
+        spec.addPositional(command);
+        // Each of these options becomes the field of the request that has the same name.
+        List<OptionSpec> options = new ArrayList<>();
         options.add(CommandSpecs.text(
                 spec,
                 "--to",
                 "TARGET",
                 "Where the new version listens: a port, HOST:PORT, unix:PATH or a directory",
                 ApplicationTarget::parse));
-        option("--version", "VERSION", "With --to: the version there", ScalarTypes.VERSION);
-        option("--canary", "PERCENT", "With --to: gives it only this share of the clients", ScalarTypes.PERCENT);
-        option(
+        options.add(option(spec, "--version", "VERSION", "With --to: the version there", ScalarTypes.VERSION));
+        options.add(option(
+                spec,
+                "--canary",
+                "PERCENT",
+                "With --to: gives it only this share of the clients",
+                ScalarTypes.PERCENT));
+        options.add(option(
+                spec,
                 "--timeout",
                 "DURATION",
                 "Time for the command, and again for becoming healthy. Default: " + DeployRequest.TIMEOUT.toSeconds()
                         + "s",
-                DeployResources.LIMIT);
-        option(
+                DeployResources.LIMIT));
+        options.add(option(
+                spec,
                 "--drain-timeout",
                 "DURATION",
                 "Time for the requests in flight. Default: " + DeployRequest.DRAIN_TIMEOUT.toSeconds() + "s",
-                DeployResources.LIMIT);
+                DeployResources.LIMIT));
         OptionSpec streams = OptionSpec.builder("--wait-for-streams")
                 .description("With --to: waits for WebSockets too")
                 .build();
         spec.addOption(streams);
         options.add(streams);
+        return CommandSpecs.runs(spec, () -> {
+            List<String> program = List.of(Objects.requireNonNullElse(command.getValue(), new String[0]));
+            ObjectNode body = request(spec, options, program);
+            String name = application.get().orElseThrow();
+            return deploy(processOf(name, context.locate(flags)), name, body, program);
+        });
     }
 
-    private void option(String flag, String label, String description, ScalarType<?> type) {
-        options.add(CommandSpecs.text(spec, flag, label, description, text -> {
+    private static OptionSpec option(
+            CommandSpec spec, String flag, String label, String description, ScalarType<?> type) {
+        return CommandSpecs.text(spec, flag, label, description, text -> {
             try {
                 return type.parse(text);
             } catch (BadValueException bad) {
                 throw new IllegalArgumentException(bad.reason(), bad);
             }
-        }));
+        });
     }
 
-    public CommandSpec spec() {
-        return spec;
-    }
-
-    @Override
-    public Integer call() throws Exception {
+    private static ObjectNode request(CommandSpec spec, List<OptionSpec> options, List<String> program) {
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         for (OptionSpec option : options) {
             Object value = option.getValue();
@@ -124,8 +119,6 @@ public final class DeployCommand implements Callable<Integer> {
                 body.put(option.longestName().substring(2), value.toString());
             }
         }
-        String[] words = command.getValue();
-        List<String> program = words == null ? List.of() : List.of(words);
         if (program.isEmpty() != body.has("to")) {
             throw new ParameterException(
                     spec.commandLine(), "use either --to TARGET, or -- and the command that restarts the application");
@@ -137,14 +130,14 @@ public final class DeployCommand implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(), "use --version, --canary and --wait-for-streams with --to");
         }
-        String name = application.getValue();
-        AdminClient process = processOf(name, context.locate(flags));
-        String resource = DEPLOYS + "/" + ProcessApi.encoded(name);
+        return body;
+    }
+
+    private int deploy(AdminClient process, String name, ObjectNode body, List<String> program)
+            throws InterruptedException {
+        String resource = DeployResources.DEPLOYS + "/" + ProcessApi.encoded(name);
         try {
-            Reply reply = process.send("POST", resource, body.toString(), ANSWER);
-            if (!reply.ok()) {
-                throw new CommandFailure(ExitCode.FAILURE, process.refusal(reply));
-            }
+            Reply reply = process.requireOk(process.send("POST", resource, body.toString(), ANSWER));
             int code = new DeploySession(context, process, resource, reply.json()).follow(program);
             if (code == ExitCode.OK && body.has("to") && !body.has("canary")) {
                 context.hint(
@@ -152,8 +145,7 @@ public final class DeployCommand implements Callable<Integer> {
             }
             return code;
         } catch (IOException e) {
-            throw new CommandFailure(
-                    ExitCode.FAILURE, process.address() + " does not answer (" + IoErrorText.text(e) + ")");
+            throw new CommandFailure(process.address() + " does not answer (" + IoErrorText.text(e) + ")");
         }
     }
 
@@ -162,14 +154,13 @@ public final class DeployCommand implements Callable<Integer> {
         ProcessSearch search = ProcessSearch.of(loaded);
         if (search.all().isEmpty()) {
             throw new CommandFailure(
-                    ExitCode.FAILURE,
                     "no load balancer or backend answers at " + search.places() + "; " + ProcessSearch.ADVICE);
         }
         Set<String> known = new TreeSet<>();
         List<AdminClient> owners = new ArrayList<>();
         for (AdminClient process : search.all()) {
             Set<String> applications = new ProcessApi(process)
-                    .get(DEPLOYS, DeployResources.Listing.class)
+                    .get(DeployResources.DEPLOYS, DeployResources.Listing.class)
                     .applications();
             known.addAll(applications);
             if (applications.contains(name)) {
@@ -177,15 +168,12 @@ public final class DeployCommand implements Callable<Integer> {
             }
         }
         if (owners.isEmpty()) {
-            throw new CommandFailure(
-                    ExitCode.FAILURE,
-                    "this machine has no application " + QuotedText.printable(name)
-                            + (known.isEmpty() ? "" : ", only " + String.join(", ", known))
-                            + "; run this on the machine of the application");
+            throw new CommandFailure("this machine has no application " + QuotedText.printable(name)
+                    + (known.isEmpty() ? "" : ", only " + String.join(", ", known))
+                    + "; run this on the machine of the application");
         }
         if (owners.size() > 1) {
             throw new CommandFailure(
-                    ExitCode.FAILURE,
                     "several processes on this machine have " + name + "; name one with -c FILE or --admin-address");
         }
         return owners.get(0);

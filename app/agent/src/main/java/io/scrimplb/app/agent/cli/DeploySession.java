@@ -134,10 +134,8 @@ final class DeploySession {
     }
 
     private static CommandFailure lost(String why) {
-        return new CommandFailure(
-                ExitCode.FAILURE,
-                "the result of the deploy is not known: " + why
-                        + "; stop nothing before scrimp status shows what serves");
+        return new CommandFailure("the result of the deploy is not known: " + why
+                + "; stop nothing before scrimp status shows what serves");
     }
 
     /** Without this, the deploy ends when its lease does. */

@@ -2,7 +2,9 @@ package io.scrimplb.app.agent.cli;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
+import io.scrimplb.app.agent.api.DeployResources;
+import io.scrimplb.app.agent.api.DrainResources;
+import io.scrimplb.app.agent.api.DrainResources.Progress;
 import io.scrimplb.app.core.cli.AdminClient;
 import io.scrimplb.app.core.cli.AdminClient.Reply;
 import io.scrimplb.app.core.cli.CommandContext;
@@ -17,8 +19,6 @@ import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,37 +26,24 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParameterException;
 
 /** {@code scrimp drain}. */
-public final class DrainCommand implements Callable<Integer> {
+public record DrainCommand(CommandContext context) {
     private static final long POLL_MILLIS = 100;
     /** Time for the load balancers to answer.  */
     private static final Duration ANSWER = Duration.ofSeconds(5);
 
-    private final CommandContext context;
-    private final CommandSpec spec;
-    private final ConfigFlags flags;
-    private final OptionSpec backend;
-    private final PositionalParamSpec application;
-    private final OptionSpec streams;
-    private final OptionSpec wait;
-    private final OptionSpec undo;
-    private final OptionSpec dryRun;
-
-    public DrainCommand(CommandContext context) {
-        this.context = context;
-        this.spec = CommandSpecs.create(
+    public CommandSpec spec() {
+        CommandSpec spec = CommandSpecs.create(
                 "drain",
                 "Takes applications out of service, so that no request is lost when they stop.\nThe load balancers send"
                         + " no new requests to the applications of this machine. At a load balancer, --backend names"
                         + " another machine. To restart an application, use scrimp deploy.",
-                this,
                 "",
                 "Example:  scrimp drain blog --wait",
                 "          scrimp drain blog --undo",
@@ -67,93 +54,67 @@ public final class DrainCommand implements Callable<Integer> {
                 "the time is up (timeouts.drain of backend-config, 30s by default), or that the",
                 "backend or a load balancer does not answer, also one that has dropped out of the",
                 "cluster. WebSockets and other streams count only with --wait-for-streams.");
-        this.flags = new ConfigFlags(spec).withProcessAddress();
-        this.backend = OptionSpec.builder("--backend")
-                .paramLabel("NAME")
-                .type(String.class)
-                .description("Backend to drain, as scrimp status shows it. Asks the load balancer of this machine. It"
-                        + " stays drained until --undo, also if it restarts")
-                .build();
-        this.application = PositionalParamSpec.builder()
-                .index("0")
-                .arity("0..1")
-                .paramLabel("APP")
-                .type(String.class)
-                .description("Only this application. Default: all of the machine")
-                .build();
-        this.streams = OptionSpec.builder("--wait-for-streams")
-                .description("As --wait, and also until no WebSocket or other stream is open")
-                .build();
-        this.wait = OptionSpec.builder("--wait")
-                .description("Waits until no request is in flight")
-                .build();
-        this.undo = OptionSpec.builder("--undo")
-                .description("Puts the applications back into service. So does a restart of the backend")
-                .build();
-        this.dryRun = OptionSpec.builder("--dry-run")
-                .description("With --backend: changes nothing, and says which applications would have no endpoint left")
-                .build();
-        spec.addOption(backend)
-                .addPositional(application)
-                .addOption(wait)
-                .addOption(streams)
-                .addOption(undo)
-                .addOption(dryRun);
-    }
-
-    public CommandSpec spec() {
-        return spec;
-    }
-
-    @Override
-    public Integer call() throws Exception {
-        boolean withStreams = streams.getValue() != null;
-        boolean waiting = wait.getValue() != null || withStreams;
-        boolean undoing = undo.getValue() != null;
-        if (waiting && undoing) {
-            throw new ParameterException(spec.commandLine(), "use either --wait or --undo");
-        }
-        boolean asking = dryRun.getValue() != null;
-        if (asking && (waiting || backend.getValue() == null)) {
-            throw new ParameterException(spec.commandLine(), "use --dry-run with --backend and without --wait");
-        }
-        Optional<String> name = Optional.ofNullable(application.getValue());
-        LoadedConfig loaded = context.locate(flags);
-        String remote = backend.getValue();
-        AdminClient local = remote == null ? localProcess(loaded, name).orElse(null) : null;
-        if (local == null) {
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
+        Supplier<Optional<String>> backend = CommandSpecs.option(
+                spec,
+                "NAME",
+                "Backend to drain, as scrimp status shows it. Asks the load balancer of this machine. It"
+                        + " stays drained until --undo, also if it restarts",
+                "--backend");
+        Supplier<Optional<String>> application =
+                CommandSpecs.argument(spec, "APP", false, "Only this application. Default: all of the machine");
+        BooleanSupplier wait = CommandSpecs.flag(spec, "Waits until no request is in flight", "--wait");
+        BooleanSupplier streams = CommandSpecs.flag(
+                spec, "As --wait, and also until no WebSocket or other stream is open", "--wait-for-streams");
+        BooleanSupplier undo = CommandSpecs.flag(
+                spec, "Puts the applications back into service. So does a restart of the backend", "--undo");
+        BooleanSupplier dryRun = CommandSpecs.flag(
+                spec,
+                "With --backend: changes nothing, and says which applications would have no endpoint left",
+                "--dry-run");
+        return CommandSpecs.runs(spec, () -> {
+            boolean withStreams = streams.getAsBoolean();
+            boolean waiting = wait.getAsBoolean() || withStreams;
+            boolean undoing = undo.getAsBoolean();
+            if (waiting && undoing) {
+                throw new ParameterException(spec.commandLine(), "use either --wait or --undo");
+            }
+            if (dryRun.getAsBoolean() && (waiting || backend.get().isEmpty())) {
+                throw new ParameterException(spec.commandLine(), "use --dry-run with --backend and without --wait");
+            }
+            Optional<String> name = application.get();
+            LoadedConfig loaded = context.locate(flags);
+            Optional<AdminClient> local = backend.get().isEmpty() ? localProcess(loaded, name) : Optional.empty();
+            if (local.isPresent()) {
+                Progress progress = change(local.get(), name, undoing);
+                String what = name.orElse("all applications");
+                if (waiting) {
+                    Duration limit = loaded.config().backend().drain();
+                    context.out().println(drained(what, awaitDrained(local.get(), progress, name, limit, withStreams)));
+                } else {
+                    context.out().println((undoing ? "in service again: " : "draining: ") + what);
+                }
+                if (!undoing) {
+                    context.hint(
+                            "Unless another machine serves it, clients get 503 until --undo. 'scrimp deploy APP -- COMMAND' restarts without that.");
+                }
+                return ExitCode.OK;
+            }
             ProcessApi loadBalancer = ProcessApi.of(loaded, Role.LOAD_BALANCER);
-            OperatorDrain drain = new OperatorDrain(
-                    loadBalancer,
-                    context.out(),
-                    remote == null ? onlyBackend(loadBalancer, name.orElseThrow()) : remote,
-                    name,
-                    asking);
+            String member = backend.get().orElseGet(() -> onlyBackend(loadBalancer, name.orElseThrow()));
+            OperatorDrain drain = new OperatorDrain(loadBalancer, context.out(), member, name, dryRun.getAsBoolean());
             drain.apply(undoing);
             if (waiting) {
                 drain.await(loaded.config().loadBalancer().timeouts().drain(), withStreams);
             }
             return ExitCode.OK;
-        }
+        });
+    }
 
-        String query = name.map(one -> "?app=" + URLEncoder.encode(one, StandardCharsets.UTF_8))
+    private static Progress change(AdminClient process, Optional<String> name, boolean undo) {
+        String query = name.map(application -> "?app=" + ProcessApi.encoded(application))
                 .orElse("");
-        JsonNode status = ask(local, () -> local.post((undoing ? "/api/v1/undrain" : "/api/v1/drain") + query));
-        String what = name.orElse("all applications");
-        if (undoing) {
-            context.out().println("in service again: " + what);
-        } else if (waiting) {
-            int open =
-                    awaitDrained(local, status, name, loaded.config().backend().drain(), withStreams);
-            context.out().println(drained(what, open));
-        } else {
-            context.out().println("draining: " + what);
-        }
-        if (!undoing) {
-            context.hint(
-                    "Unless another machine serves it, clients get 503 until --undo. 'scrimp deploy APP -- COMMAND' restarts without that.");
-        }
-        return ExitCode.OK;
+        return ask(process, () -> process.post((undo ? DrainResources.UNDRAIN : DrainResources.DRAIN) + query));
     }
 
     static String drained(String what, int streams) {
@@ -191,15 +152,12 @@ public final class DrainCommand implements Callable<Integer> {
 
     /** Whether a process has an application of its own: this one, or without a name any. */
     private static boolean has(AdminClient process, Optional<String> name) {
-        for (JsonNode one : new ProcessApi(process)
-                .find(DeployCommand.DEPLOYS)
-                .orElse(MissingNode.getInstance())
-                .path("applications")) {
-            if (name.isEmpty() || name.get().equals(one.asText())) {
-                return true;
-            }
-        }
-        return false;
+        return new ProcessApi(process)
+                .find(DeployResources.DEPLOYS)
+                .map(listing ->
+                        ProcessApi.bind(listing, DeployResources.Listing.class).applications())
+                .filter(own -> name.map(own::contains).orElse(!own.isEmpty()))
+                .isPresent();
     }
 
     /** With several, a drain of all would most likely be a mistake. */
@@ -213,7 +171,6 @@ public final class DrainCommand implements Callable<Integer> {
         }
         if (members.size() != 1) {
             throw new CommandFailure(
-                    ExitCode.FAILURE,
                     members.isEmpty()
                             ? "no machine offers " + QuotedText.printable(name)
                                     + "; scrimp status lists the applications"
@@ -224,59 +181,53 @@ public final class DrainCommand implements Callable<Integer> {
 
     /** Returns the number of streams that are still open. */
     private static int awaitDrained(
-            AdminClient backend, JsonNode first, Optional<String> name, Duration limit, boolean withStreams)
+            AdminClient backend, Progress first, Optional<String> name, Duration limit, boolean withStreams)
             throws InterruptedException {
         long start = System.nanoTime();
-        JsonNode status = first;
+        Progress status = first;
         while (true) {
             List<String> left = new ArrayList<>();
             int open = 0;
-            for (Map.Entry<String, JsonNode> count : status.path("in-flight").properties()) {
+            for (Map.Entry<String, Integer> count : status.inFlight().entrySet()) {
                 if (name.isEmpty() || name.get().equals(count.getKey())) {
-                    int lasting = withStreams
-                            ? 0
-                            : status.path("streams").path(count.getKey()).asInt();
+                    int lasting = withStreams ? 0 : status.streams().getOrDefault(count.getKey(), 0);
                     open += lasting;
-                    if (count.getValue().asInt() > lasting) {
-                        left.add(count.getValue().asInt() - lasting + " to " + count.getKey());
+                    if (count.getValue() > lasting) {
+                        left.add(count.getValue() - lasting + " to " + count.getKey());
                     }
                 }
             }
-            boolean answered = status.path("unanswered").isEmpty()
-                    && !status.path("load-balancers").isEmpty();
-            if (answered && left.isEmpty() && status.path("unreachable").isEmpty()) {
+            boolean answered =
+                    status.unanswered().isEmpty() && !status.loadBalancers().isEmpty();
+            if (answered && left.isEmpty() && status.unreachable().isEmpty()) {
                 return open;
             }
             Duration passed = Duration.ofNanos(System.nanoTime() - start);
             if (passed.compareTo(limit) >= 0 || (!answered && passed.compareTo(ANSWER) >= 0)) {
                 throw new CommandFailure(
-                        ExitCode.FAILURE,
                         answered && !left.isEmpty()
                                 ? "the time is up, and requests or connections are still in flight: "
                                         + String.join(", ", left)
                                 : unanswered(status));
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-            status = ask(backend, () -> backend.get("/api/v1/drain"));
+            status = ask(backend, () -> backend.get(DrainResources.DRAIN));
         }
     }
 
     /** Why a drain cannot be confirmed while these load balancers are missing, and what to do. */
-    static String unreachable(JsonNode names) {
-        List<String> all = new ArrayList<>();
-        names.forEach(name -> all.add(name.asText()));
+    static String unreachable(List<String> names) {
         return "cannot confirm the drain, because requests may still come from outside the cluster: "
-                + String.join(", ", all)
+                + String.join(", ", names)
                 + "; try again later, or if a load balancer is gone for good, run at another one:"
                 + " sudo curl --unix-socket /var/lib/scrimplb/admin-lb/socket -X DELETE localhost/api/v1/load-balancers/NAME";
     }
 
-    private static String unanswered(JsonNode status) {
-        if (!status.path("unreachable").isEmpty()) {
-            return unreachable(status.path("unreachable"));
+    private static String unanswered(Progress status) {
+        if (!status.unreachable().isEmpty()) {
+            return unreachable(status.unreachable());
         }
-        List<String> names = new ArrayList<>();
-        status.path("unanswered").forEach(name -> names.add(name.asText()));
+        List<String> names = status.unanswered();
         return names.isEmpty()
                 ? "the backend sees no load balancer, so requests may still be in flight"
                 : "no answer from " + String.join(", ", names) + ", so requests may still be in flight";
@@ -287,24 +238,18 @@ public final class DrainCommand implements Callable<Integer> {
         Reply ask() throws IOException;
     }
 
-    private static JsonNode ask(AdminClient backend, Question question) {
+    private static Progress ask(AdminClient backend, Question question) {
         try {
-            Reply reply = question.ask();
-            if (!reply.ok()) {
-                throw new CommandFailure(ExitCode.FAILURE, backend.refusal(reply));
-            }
-            return reply.json();
+            return ProcessApi.bind(backend.requireOk(question.ask()).json(), Progress.class);
         } catch (JsonProcessingException e) {
-            throw new CommandFailure(ExitCode.FAILURE, backend.address() + " is no backend of this version");
+            throw new CommandFailure(backend.address() + " is no backend of this version");
         } catch (IOException e) {
             throw noBackend(backend.address() + " (" + IoErrorText.text(e) + ")");
         }
     }
 
     private static CommandFailure noBackend(String places) {
-        return new CommandFailure(
-                ExitCode.FAILURE,
-                "no backend answers at " + places + "; " + ProcessSearch.ADVICE
-                        + ". At a load balancer, name the backend with --backend");
+        return new CommandFailure("no backend answers at " + places + "; " + ProcessSearch.ADVICE
+                + ". At a load balancer, name the backend with --backend");
     }
 }

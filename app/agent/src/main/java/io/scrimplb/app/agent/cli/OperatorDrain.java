@@ -6,8 +6,9 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.api.ConfigResources;
+import io.scrimplb.app.core.api.Decision;
 import io.scrimplb.app.core.cli.CommandFailure;
-import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -86,12 +87,10 @@ final class OperatorDrain {
         }
         this.host = hosts.containsValue(name) ? name : hosts.getOrDefault(name, "");
         if (host.isEmpty()) {
-            throw new CommandFailure(
-                    ExitCode.FAILURE,
-                    "no backend is called " + name + "; "
-                            + (hosts.isEmpty()
-                                    ? "there is none at all"
-                                    : "there are " + String.join(", ", new TreeSet<>(hosts.values()))));
+            throw new CommandFailure("no backend is called " + name + "; "
+                    + (hosts.isEmpty()
+                            ? "there is none at all"
+                            : "there are " + String.join(", ", new TreeSet<>(hosts.values()))));
         }
         boolean alone = present.stream().allMatch(other -> other.equals(name) || !host.equals(hosts.get(other)));
         this.target = alone ? host : name;
@@ -106,23 +105,21 @@ final class OperatorDrain {
     void apply(boolean undo) {
         if (undo && application.isPresent() && isDrainedAsAWhole(target)) {
             throw new CommandFailure(
-                    ExitCode.FAILURE,
                     target + " is drained with all its applications; use --undo without an application");
         }
         if (undo && !target.equals(host) && isDrainedAsAWhole(host)) {
-            throw new CommandFailure(
-                    ExitCode.FAILURE, host + " is drained with all its backends; use --undo with --backend " + host);
+            throw new CommandFailure(host + " is drained with all its backends; use --undo with --backend " + host);
         }
-        JsonNode saved = application.isPresent() ? applyTo(application.get(), undo) : applyToAll(undo);
-        JsonNode effects = saved.path("effects");
+        Decision saved = ProcessApi.bind(
+                application.isPresent() ? applyTo(application.get(), undo) : applyToAll(undo), Decision.class);
+        List<String> effects = saved.effects();
         if (query.equals(DRY_RUN)) {
             out.println(effects.isEmpty() ? "this would change nothing" : "nothing is changed yet; this would happen:");
         } else {
-            out.println((undo ? "in service again: " : "draining: ") + what() + " ("
-                    + saved.path("message").asText() + ")");
+            out.println((undo ? "in service again: " : "draining: ") + what() + " (" + saved.message() + ")");
         }
-        // Such as that an application has no endpoint left.
-        effects.forEach(effect -> out.println("- " + effect.asText()));
+
+        effects.forEach(effect -> out.println("- " + effect));
     }
 
     private boolean isDrainedAsAWhole(String member) {
@@ -176,7 +173,7 @@ final class OperatorDrain {
         ObjectNode endpoints = patch.putObject("endpoints");
         endpoints(applications()).forEach(endpoint -> endpoints.set(endpoint.address(), state(undo)));
         if (endpoints.isEmpty()) {
-            throw new CommandFailure(ExitCode.FAILURE, target + " has no endpoint of an application " + name);
+            throw new CommandFailure(target + " has no endpoint of an application " + name);
         }
         return loadBalancer.patch(CONFIG + "applications/" + ProcessApi.encoded(name) + query, patch);
     }
@@ -216,18 +213,19 @@ final class OperatorDrain {
             boolean known = answer.unanswered().isEmpty();
             boolean applied = endpoints.stream().allMatch(Endpoint::isOutOfServiceEverywhere);
             // After the question above, so that one that drops out in between is in one of the two answers.
-            JsonNode unreachable =
-                    loadBalancer.get("/api/v1/config?kind=defaults").at("/load-balancers/unreachable");
+            List<String> unreachable = ProcessApi.bind(
+                            loadBalancer.get("/api/v1/config?kind=defaults").path("load-balancers"),
+                            ConfigResources.LoadBalancers.class)
+                    .unreachable();
             if (known && applied && inFlight <= 0 && unreachable.isEmpty()) {
                 out.println(DrainCommand.drained(what(), streams));
                 return;
             }
             if (System.nanoTime() - start > limit.toNanos()) {
                 if (!unreachable.isEmpty()) {
-                    throw new CommandFailure(ExitCode.FAILURE, DrainCommand.unreachable(unreachable));
+                    throw new CommandFailure(DrainCommand.unreachable(unreachable));
                 }
                 throw new CommandFailure(
-                        ExitCode.FAILURE,
                         known
                                 ? "the time is up, and requests or connections are still in flight to " + what() + ": "
                                         + inFlight

@@ -2,6 +2,8 @@ package io.scrimplb.app.agent.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.scrimplb.app.agent.api.DeployResources;
+import io.scrimplb.app.core.api.Decision;
 import io.scrimplb.app.core.cli.AdminClient;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
@@ -62,22 +64,17 @@ public record VersionCommands(CommandContext context) {
             LoadedConfig loaded = context.locate(flags);
             String name = application.get().orElseThrow();
             String target = "/" + ProcessApi.encoded(name) + "/" + action.label() + "?dry-run=" + dryRun.getAsBoolean();
-            JsonNode answer = endDeploy(
-                            loaded,
-                            target
-                                    + version.get()
-                                            .map(VersionCommands::parameter)
-                                            .orElse(""))
-                    .orElseGet(() -> {
-                        ProcessApi balancer = ProcessApi.of(loaded, Role.LOAD_BALANCER);
-                        JsonNode known = balancer.application(name);
-                        String chosen = version.get().orElseGet(() -> choose(action, known));
-                        return balancer.post(
-                                ProcessApi.APPLICATIONS + target + parameter(chosen),
-                                JsonNodeFactory.instance.objectNode());
-                    });
-            answer.path("effects").forEach(effect -> context.out().println(effect.asText()));
-            context.out().println(answer.path("message").asText());
+            String named = version.get().map(VersionCommands::parameter).orElse("");
+            JsonNode answer = endDeploy(loaded, target + named).orElseGet(() -> {
+                ProcessApi balancer = ProcessApi.of(loaded, Role.LOAD_BALANCER);
+                JsonNode known = balancer.application(name);
+                String chosen = version.get().orElseGet(() -> choose(action, known));
+                return balancer.post(
+                        ProcessApi.APPLICATIONS + target + parameter(chosen), JsonNodeFactory.instance.objectNode());
+            });
+            Decision decision = ProcessApi.bind(answer, Decision.class);
+            decision.effects().forEach(context.out()::println);
+            context.out().println(decision.message());
             return ExitCode.OK;
         });
     }
@@ -89,7 +86,7 @@ public record VersionCommands(CommandContext context) {
     /** Empty unless a process on this machine has deployed the application. That one also knows the target before. */
     private static Optional<JsonNode> endDeploy(LoadedConfig loaded, String target) {
         for (AdminClient process : ProcessSearch.of(loaded).all()) {
-            Optional<JsonNode> answer = new ProcessApi(process).postIfThere(DeployCommand.DEPLOYS + target);
+            Optional<JsonNode> answer = new ProcessApi(process).postIfThere(DeployResources.DEPLOYS + target);
             if (answer.isPresent()) {
                 return answer;
             }
@@ -111,10 +108,8 @@ public record VersionCommands(CommandContext context) {
                 .forEach(one -> states.put(
                         one.path("version").asText(), one.path("state").asText()));
         if (states.size() < 2) {
-            throw new CommandFailure(
-                    ExitCode.FAILURE,
-                    "only one version of " + name + " runs; start another one and run 'scrimp deploy " + name
-                            + " --to PORT'");
+            throw new CommandFailure("only one version of " + name + " runs; start another one and run 'scrimp deploy "
+                    + name + " --to PORT'");
         }
         List<String> canary = in(states, RolloutPlan.Role.CANARY);
         List<String> serving = in(states, RolloutPlan.Role.SERVING, RolloutPlan.Role.SPARE);

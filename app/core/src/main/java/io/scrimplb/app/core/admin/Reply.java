@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.admin;
 
+import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.seed.io.JsonTrees;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
@@ -8,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A complete response, or the beginning of one that goes on. Immutable. */
 public final class Reply implements HandlerResult {
+    private static final JsonTrees JSON = new JsonTrees();
+
     public static final Reply BUSY =
             text(503, "too many requests are waiting; ask again later").with("Retry-After", "1");
 
@@ -42,6 +46,25 @@ public final class Reply implements HandlerResult {
     /** @param body JSON in UTF-8; the reply keeps the array */
     public static Reply json(int status, byte[] body) {
         return new Reply(status, "application/json", body, Map.of());
+    }
+
+    /**
+     * Creates a JSON response.
+     *
+     * @param body a record or a {@code JsonNode}. If this were declared as {@code Record}, the JVM would load the records of all resources
+     *     at the start, to verify the callers
+     */
+    public static Reply json(int status, Object body) {
+        return json(status, jsonText(body).getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** As {@link #json(int, Object)}, followed by a line end for terminals. */
+    public static Reply jsonLine(int status, Object body) {
+        return json(status, (jsonText(body) + "\n").getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static String jsonText(Object body) {
+        return JSON.text(JsonBinding.STANDARD.toTree(body, Object.class));
     }
 
     /** @param text one line without a line end */

@@ -1,19 +1,26 @@
 package io.scrimplb.app.core.admin;
 
-/** Ends a request with an error response. Has no stack trace, because clients can cause it at will. */
-final class RequestRefusedException extends Exception {
+import java.io.IOException;
+
+/** Ends a request with an error response. The handler of a {@link Resource} may throw it. Has no stack trace, because clients can cause it at will. */
+public final class RequestRefusedException extends IOException {
     private static final long serialVersionUID = 1;
 
     private final transient Reply reply;
 
     RequestRefusedException(Reply reply) {
-        super(null, null, false, false);
+
         this.reply = reply;
     }
 
     /** @param why one line that says what to do */
-    RequestRefusedException(int status, String why) {
+    public RequestRefusedException(int status, String why) {
         this(Reply.text(status, why));
+    }
+
+    @Override
+    public synchronized Throwable fillInStackTrace() {
+        return this;
     }
 
     Reply reply() {

@@ -18,7 +18,11 @@ public record Resource(String method, String path, Access access, Handler handle
 
         /** What the server calls. */
         default CompletableFuture<Reply> answerLater(AdminRequest request) throws IOException {
-            return CompletableFuture.completedFuture(answer(request));
+            try {
+                return CompletableFuture.completedFuture(answer(request));
+            } catch (RequestRefusedException refused) {
+                return CompletableFuture.completedFuture(refused.reply());
+            }
         }
     }
 

@@ -143,10 +143,10 @@ final class ConfigChanges {
     }
 
     private static Reply dryRun(Configuration before, Configuration candidate, DocumentKey key, Effects effects) {
-        ObjectNode json = Confirmation.preview(effects);
+        ObjectNode json = Confirmation.preview(effects, Optional.empty());
         ArrayNode changes = json.putArray("changes");
         JsonDiff.write(content(before, key), content(candidate, key), changes);
-        return RevisionJson.reply(200, json);
+        return Reply.jsonLine(200, json);
     }
 
     static ObjectNode content(Configuration configuration, DocumentKey key) {

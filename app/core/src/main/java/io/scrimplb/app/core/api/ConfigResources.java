@@ -16,6 +16,7 @@ import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.core.store.StoreException;
 import io.scrimplb.app.core.store.StoreStatus;
+import io.scrimplb.seed.io.JsonBinding;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,6 +38,13 @@ public final class ConfigResources {
 
     /** How often a patch is applied again because the document was changed in the meantime. */
     private static final int MAX_TRIES = 10;
+
+    /**
+     * The names of the load balancers that share the configuration.
+     *
+     * @param unreachable those that have vanished from the cluster and may still serve clients
+     */
+    public record LoadBalancers(List<String> present, List<String> away, List<String> unreachable) {}
 
     private final ConfigStore store;
     private final Roster roster;
@@ -121,12 +129,12 @@ public final class ConfigResources {
         status.following()
                 .ifPresent(following -> kept.put("way", following.way().name().toLowerCase(Locale.ROOT))
                         .put("serial", following.serial()));
-        ObjectNode loadBalancers = json.putObject("load-balancers");
-        roster.present().forEach(loadBalancers.putArray("present")::add);
-        roster.away().forEach(loadBalancers.putArray("away")::add);
-        roster.unaccounted().forEach(loadBalancers.putArray("unreachable")::add);
+        json.set(
+                "load-balancers",
+                JsonBinding.STANDARD.toTree(
+                        new LoadBalancers(roster.present(), roster.away(), roster.unaccounted()), LoadBalancers.class));
         status.problems().forEach(json.putArray("problems")::add);
-        return RevisionJson.reply(200, json);
+        return Reply.jsonLine(200, json);
     }
 
     private Reply read(AdminRequest request, DocumentKey key) {
@@ -155,7 +163,7 @@ public final class ConfigResources {
             RevisionJson.write(revision, one);
             one.put("state", RevisionJson.state(revision, document));
         }
-        return RevisionJson.reply(200, json);
+        return Reply.jsonLine(200, json);
     }
 
     private Document document(DocumentKey key) {
@@ -182,7 +190,7 @@ public final class ConfigResources {
                 : JsonNodeFactory.instance.objectNode();
         other.ifPresent(id -> json.put("compared-with", id));
         JsonDiff.write(before, RevisionJson.content(revision), json.putArray("changes"));
-        return RevisionJson.reply(200, json);
+        return Reply.jsonLine(200, json);
     }
 
     private Optional<Revision> known(DocumentKey key, String id) {
@@ -211,7 +219,7 @@ public final class ConfigResources {
             JsonDiff.write(
                     RevisionJson.content(document.current()), RevisionJson.content(conflict), one.putArray("changes"));
         }
-        return RevisionJson.reply(200, json);
+        return Reply.jsonLine(200, json);
     }
 
     private Reply put(AdminRequest request, DocumentKey key) throws StoreException {

@@ -1,16 +1,42 @@
 package io.scrimplb.app.core.api;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.model.application.Effects;
+import io.scrimplb.seed.io.JsonBinding;
+import java.util.List;
 import java.util.Optional;
 
 /** The parameters {@code dry-run} and {@code confirm}, and the effects in an answer. They are the same for every change. */
 public final class Confirmation {
     /** In the line of a refusal. A dry run names all. */
     private static final int MAX_NAMED = 3;
+
+    /**
+     * The effects of a change, as a part of a response.
+     *
+     * @param effects all lines, including those of {@code takesAway}
+     */
+    public record Report(
+            List<String> effects,
+            List<String> takesAway,
+            @JsonInclude(NON_DEFAULT) boolean needsConfirmation) {
+        public static Report of(Effects effects) {
+            return new Report(effects.lines(), effects.takesAway(), effects.needsConfirmation());
+        }
+    }
+
+    /**
+     * The response to a dry run.
+     *
+     * @param replaces the definition of an application that the change would replace
+     */
+    public record Preview(String message, @JsonUnwrapped Report effects, Optional<String> replaces) {}
 
     private Confirmation() {}
 
@@ -33,18 +59,13 @@ public final class Confirmation {
                 : Optional.empty();
     }
 
+    /** Adds the fields of a {@link Report} to a response. */
     public static void write(Effects effects, ObjectNode json) {
-        effects.lines().forEach(json.putArray("effects")::add);
-        effects.takesAway().forEach(json.putArray("takes-away")::add);
-        if (effects.needsConfirmation()) {
-            json.put("needs-confirmation", true);
-        }
+        json.setAll(JsonBinding.STANDARD.toTree(Report.of(effects)));
     }
 
-    /** The answer to a dry run, without what only one resource says. */
-    public static ObjectNode preview(Effects effects) {
-        ObjectNode json = JsonNodeFactory.instance.objectNode().put("message", "valid; nothing was changed");
-        write(effects, json);
-        return json;
+    /** Creates the response to a dry run. */
+    public static ObjectNode preview(Effects effects, Optional<String> replaces) {
+        return JsonBinding.STANDARD.toTree(new Preview("valid; nothing was changed", Report.of(effects), replaces));
     }
 }

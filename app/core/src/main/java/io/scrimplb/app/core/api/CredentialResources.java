@@ -2,8 +2,6 @@ package io.scrimplb.app.core.api;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.Caller;
 import io.scrimplb.app.core.admin.Reply;
@@ -25,6 +23,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -38,10 +37,31 @@ import java.util.stream.Stream;
 
 /** Invitations, tokens, revocation and the rotation of the secret. Thread-safe. */
 public final class CredentialResources {
+    public static final String TOKENS = "/api/v1/tokens";
+    public static final String INVITATIONS = "/api/v1/invitations";
+
     private static final int WAIT_SECONDS = 10;
     private static final String DEFAULT_TTL = "1h";
     private static final Set<String> INVITATION_FIELDS =
             Set.of("name", "role", "domains", "ports", "addresses", "ttl", "hosts");
+
+    /** The response to {@code GET /api/v1/tokens}. */
+    public record Tokens(List<Token> tokens) {}
+
+    /** @param kind {@code token}, {@code invitation}, {@code link} or {@code session} */
+    public record Token(
+            String id, String name, String kind, String role, Optional<Instant> expires, ClaimsJson.Texts limits) {}
+
+    /**
+     * A new invitation.
+     *
+     * @param command what to run on the invited machine
+     * @param hosts where that machine looks for the load balancers
+     */
+    public record Invited(String invitation, String command, String id, Instant expires, List<String> hosts) {}
+
+    /** @param rotated whether the cluster has got a new secret, because the revoked member had the old one */
+    public record Revoked(String revoked, boolean rotated) {}
 
     private final AccessControl access;
     private final JsonTrees json = new JsonTrees();
@@ -53,9 +73,9 @@ public final class CredentialResources {
     public static List<Resource> of(AccessControl access) {
         var resources = new CredentialResources(access);
         return List.of(
-                new Resource("GET", "/api/v1/tokens", Access.READ, request -> resources.tokens()),
-                resources.post("/api/v1/tokens", resources::register),
-                resources.post("/api/v1/invitations", resources::invite),
+                new Resource("GET", TOKENS, Access.READ, request -> resources.tokens()),
+                resources.post(TOKENS, resources::register),
+                resources.post(INVITATIONS, resources::invite),
                 resources.post("/api/v1/revocations", resources::revoke),
                 resources.post("/api/v1/secret/rotate", (caller, body) -> resources.rotate()));
     }
@@ -105,23 +125,23 @@ public final class CredentialResources {
     }
 
     private Reply tokens() {
-        ObjectNode answer = json.createObjectNode();
-        ArrayNode list = answer.putArray("tokens");
-        for (IssuedCredential one : access.directory().tokens()) {
-            ObjectNode row = list.addObject().put("id", one.id()).put("name", one.name());
-            row.put(
-                    "kind",
-                    switch (one.kind()) {
-                        case INVITATION -> "invitation";
-                        case TICKET -> "link";
-                        case SESSION -> "session";
-                        default -> "token";
-                    });
-            row.put("role", one.role());
-            one.expires().ifPresent(end -> row.put("expires", end.toString()));
-            ClaimsJson.write(one.claims(), row.putObject("limits"));
+        List<Token> tokens = new ArrayList<>();
+        for (IssuedCredential issued : access.directory().tokens()) {
+            String kind = switch (issued.kind()) {
+                case INVITATION -> "invitation";
+                case TICKET -> "link";
+                case SESSION -> "session";
+                default -> "token";
+            };
+            tokens.add(new Token(
+                    issued.id(),
+                    issued.name(),
+                    kind,
+                    issued.role(),
+                    issued.expires(),
+                    ClaimsJson.texts(issued.claims())));
         }
-        return RevisionJson.reply(200, answer);
+        return Reply.jsonLine(200, new Tokens(tokens));
     }
 
     /** Whoever can invite can get the secret, which would outlast their own token. */
@@ -155,15 +175,14 @@ public final class CredentialResources {
                         ttl,
                         text.apply("hosts").map(TokenFlags::hosts).orElse(List.of()))
                 .thenApply(made -> {
-                    ObjectNode answer = json.createObjectNode()
-                            .put("invitation", made.result().reveal());
-                    answer.put(
-                            "command",
-                            "scrimp " + IssuedCredential.label(role) + " --join "
-                                    + made.result().reveal());
-                    answer.put("id", made.result().id()).put("expires", end.toString());
-                    made.result().addresses().stream().map(Seed::hostPort).forEach(answer.putArray("hosts")::add);
-                    return ReplicatedReply.of(made.replication(), answer);
+                    String invitation = made.result().reveal();
+                    String command = "scrimp " + IssuedCredential.label(role) + " --join " + invitation;
+                    List<String> hosts = made.result().addresses().stream()
+                            .map(Seed::hostPort)
+                            .toList();
+                    return ReplicatedReply.of(
+                            made.replication(),
+                            new Invited(invitation, command, made.result().id(), end, hosts));
                 });
     }
 
@@ -179,8 +198,7 @@ public final class CredentialResources {
         }
         return listed.thenApply(replication -> replication
                 .map(stored -> ReplicatedReply.of(stored, json.createObjectNode()))
-                .orElseGet(
-                        () -> RevisionJson.reply(200, json.createObjectNode().put("message", "it is listed already"))));
+                .orElseGet(() -> Reply.jsonLine(200, json.createObjectNode().put("message", "it is listed already"))));
     }
 
     private CompletableFuture<Reply> revoke(Caller caller, JsonNode body) {
@@ -191,9 +209,7 @@ public final class CredentialResources {
         return access.revoke(name)
                 .thenApply(done -> ReplicatedReply.of(
                         done.replication(),
-                        json.createObjectNode()
-                                .put("revoked", done.result().what())
-                                .put("rotated", done.result().rotated())));
+                        new Revoked(done.result().what(), done.result().rotated())));
     }
 
     private CompletableFuture<Reply> rotate() {

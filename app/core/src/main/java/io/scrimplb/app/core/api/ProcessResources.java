@@ -1,7 +1,5 @@
 package io.scrimplb.app.core.api;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
@@ -14,11 +12,9 @@ import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -28,7 +24,7 @@ import org.slf4j.event.Level;
 /** What operators can do with the process that they ask, and only with that one: its log level. Thread-safe. */
 public final class ProcessResources {
     private static final Logger log = LoggerFactory.getLogger(ProcessResources.class);
-    private static final JsonFactory JSON = new JsonFactory();
+
     private static final String LOG_LEVEL = "/api/v1/log-level";
 
     private static final Key<Level> LEVEL = Key.of(
@@ -42,6 +38,9 @@ public final class ProcessResources {
             .defaultsTo("10m");
 
     private static final ObjectType BODY = ObjectType.optional(LEVEL, TIME);
+
+    /** @param until when the level returns to the configured one */
+    private record Current(Level level, Optional<Instant> until) {}
 
     private final LogLevel level;
 
@@ -57,20 +56,11 @@ public final class ProcessResources {
                 new Resource("DELETE", LOG_LEVEL, Access.OPERATE, request -> resources.resetLogLevel()));
     }
 
-    private Reply logLevel() throws IOException {
-        ByteArrayOutputStream buffer = new ByteArrayOutputStream();
-        try (JsonGenerator out = JSON.createGenerator(buffer)) {
-            out.writeStartObject();
-            out.writeStringField("level", level.current().name().toLowerCase(Locale.ROOT));
-            if (level.end().isPresent()) {
-                out.writeStringField("until", level.end().get().toString());
-            }
-            out.writeEndObject();
-        }
-        return Reply.json(200, buffer.toByteArray());
+    private Reply logLevel() {
+        return Reply.json(200, new Current(level.current(), level.end()));
     }
 
-    private Reply setLogLevel(AdminRequest request) throws IOException {
+    private Reply setLogLevel(AdminRequest request) {
         ProblemList problems = new ProblemList();
         Optional<Values> wanted = new DocumentParser("body", problems)
                 .parse(request.text(), false)
@@ -87,7 +77,7 @@ public final class ProcessResources {
                 : Reply.text(501, "the level of this log cannot be changed while the program runs");
     }
 
-    private Reply resetLogLevel() throws IOException {
+    private Reply resetLogLevel() {
         level.reset();
         return logLevel();
     }

@@ -3,21 +3,27 @@ package io.scrimplb.app.core.api;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.peers.Replication;
+import io.scrimplb.seed.io.JsonBinding;
+import java.util.List;
+import java.util.Map;
 
-/** The answer to every change that load balancers share: who has stored it, and whether it is provisional. */
-public final class ReplicatedReply {
-    private ReplicatedReply() {}
-
+/**
+ * The part of a response that says which load balancers have stored a change.
+ *
+ * @param provisional whether too few of them have stored it
+ * @param missing the reason for each load balancer that has not stored it
+ */
+public record ReplicatedReply(String message, boolean provisional, List<String> savedOn, Map<String, String> missing) {
     /**
      * Answers with 200, or with 202 if the change is provisional.
      *
-     * @param json gets {@code provisional}, {@code saved-on} and {@code missing}, and a {@code message} if it has none
+     * @param body the other fields of the response, as a record, or as an {@code ObjectNode} to which these fields are added
      */
-    public static Reply of(Replication replication, ObjectNode json) {
-        json.putIfAbsent("message", json.textNode(replication.message()));
-        json.put("provisional", replication.isProvisional());
-        replication.on().stream().sorted().forEach(json.putArray("saved-on")::add);
-        replication.missing().forEach(json.putObject("missing")::put);
-        return RevisionJson.reply(replication.isProvisional() ? 202 : 200, json);
+    public static Reply of(Replication replication, Object body) {
+        ObjectNode json = (ObjectNode) JsonBinding.STANDARD.toTree(body, Object.class);
+        List<String> savedOn = replication.on().stream().sorted().toList();
+        json.setAll(JsonBinding.STANDARD.toTree(new ReplicatedReply(
+                replication.message(), replication.isProvisional(), savedOn, replication.missing())));
+        return Reply.jsonLine(replication.isProvisional() ? 202 : 200, json);
     }
 }

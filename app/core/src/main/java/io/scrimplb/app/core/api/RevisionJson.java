@@ -2,15 +2,13 @@ package io.scrimplb.app.core.api;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.store.Document;
 import io.scrimplb.app.core.store.DocumentContent;
 import io.scrimplb.app.core.store.Provenance;
 import io.scrimplb.app.core.store.Revision;
-import java.nio.charset.StandardCharsets;
 
 /** How the API writes revisions. */
-public final class RevisionJson {
+final class RevisionJson {
     private RevisionJson() {}
 
     /** Everything but the content. */
@@ -45,9 +43,5 @@ public final class RevisionJson {
     /** The value of the header {@code ETag}. */
     static String tag(Revision revision) {
         return '"' + revision.id() + '"';
-    }
-
-    public static Reply reply(int status, ObjectNode json) {
-        return Reply.json(status, (json + "\n").getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -179,6 +179,18 @@ public final class AdminClient {
                         : " refuses: " + reply.text());
     }
 
+    /**
+     * Returns a reply that is ok.
+     *
+     * @throws CommandFailure with the text of {@link #refusal} for any other reply
+     */
+    public Reply requireOk(Reply reply) {
+        if (!reply.ok()) {
+            throw new CommandFailure(refusal(reply));
+        }
+        return reply;
+    }
+
     /** Throws if no trusted process accepts a connection. */
     void checkListens() throws IOException {
         try (SocketChannel channel = open()) {
@@ -197,11 +209,6 @@ public final class AdminClient {
 
     public Reply post(String target) throws IOException {
         return send("POST", target, "", TIMEOUT);
-    }
-
-    /** @param limit for the answer */
-    public Reply patch(String target, String json, Duration limit) throws IOException {
-        return send("PATCH", target, json, limit);
     }
 
     /**

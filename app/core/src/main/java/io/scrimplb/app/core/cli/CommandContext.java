@@ -4,6 +4,7 @@ import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.membership.Role;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -59,6 +60,11 @@ public record CommandContext(
             hint("scrimp: note: " + failure.problems().get(0));
             return located;
         }
+    }
+
+    /** Finds the load balancer that the flags name, or the one on this machine. */
+    public ProcessApi loadBalancer(ConfigFlags flags) throws ConfigException {
+        return ProcessApi.of(locate(flags), Role.LOAD_BALANCER);
     }
 
     /** Logs the warnings about the configuration. */

@@ -11,6 +11,11 @@ public final class CommandFailure extends RuntimeException {
 
     private final int exitCode;
 
+    /** Creates a failure with the exit code {@link ExitCode#FAILURE}. */
+    public CommandFailure(String message) {
+        this(ExitCode.FAILURE, message);
+    }
+
     /** @param exitCode one of {@link ExitCode} */
     public CommandFailure(int exitCode, String message) {
         super(message);

@@ -22,12 +22,12 @@ public final class CommandSpecs {
     private CommandSpecs() {}
 
     /**
-     * A command with the flag {@code --help}.
+     * Creates a command with the flag {@code --help}. It gets its action from {@link #runs}, after its options have been added.
      *
      * @param description the list of all commands shows only its first line
      */
-    public static CommandSpec create(String name, String description, Callable<Integer> action, String... footer) {
-        CommandSpec spec = CommandSpec.wrapWithoutInspection(action).name(name);
+    public static CommandSpec create(String name, String description, String... footer) {
+        CommandSpec spec = CommandSpec.wrapWithoutInspection(new Action()).name(name);
         spec.usageMessage().description(description.split("\n", -1)).footer(footer);
         spec.addOption(OptionSpec.builder("-h", "--help")
                 .usageHelp(true)
@@ -36,12 +36,7 @@ public final class CommandSpecs {
         return spec;
     }
 
-    /** A command that gets its action by {@link #runs}, after its options exist. */
-    public static CommandSpec create(String name, String description, String... footer) {
-        return create(name, description, new Action(), footer);
-    }
-
-    /** Sets the action of a command that was created without one, and returns the command. The action returns the exit code. */
+    /** Sets the action of a command, and returns the command. The action returns the exit code. */
     public static CommandSpec runs(CommandSpec spec, Callable<Integer> action) {
         ((Action) spec.userObject()).body = action;
         return spec;
@@ -94,6 +89,34 @@ public final class CommandSpecs {
         OptionSpec option = OptionSpec.builder(names).description(description).build();
         spec.addOption(option);
         return () -> Boolean.TRUE.equals(option.getValue());
+    }
+
+    /** Adds an option that takes any text. The result gives its value. */
+    public static Supplier<Optional<String>> option(
+            CommandSpec spec, String label, String description, String... names) {
+        return option(spec, label, description, text -> text, names);
+    }
+
+    /**
+     * Adds an option with a value. The result gives the parsed value.
+     *
+     * @param parser throws {@link IllegalArgumentException} to cause a usage error
+     */
+    public static <T> Supplier<Optional<T>> option(
+            CommandSpec spec, String label, String description, Function<String, T> parser, String... names) {
+        OptionSpec option = OptionSpec.builder(names)
+                .paramLabel(label)
+                .type(Object.class)
+                .converters(checked(parser))
+                .description(description)
+                .build();
+        spec.addOption(option);
+        return () -> value(option);
+    }
+
+    /** Returns the value of an option. Empty if it was not given, or if the command does not have the option. */
+    public static <T> Optional<T> value(@Nullable OptionSpec option) {
+        return option == null ? Optional.empty() : Optional.ofNullable(option.getValue());
     }
 
     /** Adds the next argument. Those that are not required come last. The result gives its value. */

@@ -77,7 +77,7 @@ public final class ConfigFlags {
 
     /** Whether {@code --acme} was given. */
     public boolean hasAcme() {
-        return value(acme).isPresent();
+        return CommandSpecs.value(acme).isPresent();
     }
 
     /** Adds {@code --tunnel}. */
@@ -134,7 +134,7 @@ public final class ConfigFlags {
 
     /** The configuration file that the command line names, if any. */
     public Optional<Path> file() {
-        return value(file);
+        return CommandSpecs.value(file);
     }
 
     /** The configuration that the flags ask for. */
@@ -143,16 +143,12 @@ public final class ConfigFlags {
                 file(),
                 role,
                 new Overrides(
-                                ConfigFlags.<List<String>>value(join).orElse(List.of()),
-                                ConfigFlags.<List<ApplicationFlag>>value(applications)
+                                CommandSpecs.<List<String>>value(join).orElse(List.of()),
+                                CommandSpecs.<List<ApplicationFlag>>value(applications)
                                         .orElse(List.of()),
-                                value(adminAddress),
-                                value(tunnel))
-                        .withDocker(value(docker))
-                        .withAcme(value(acme)));
-    }
-
-    private static <T> Optional<T> value(@Nullable OptionSpec option) {
-        return option == null ? Optional.empty() : Optional.ofNullable(option.getValue());
+                                CommandSpecs.value(adminAddress),
+                                CommandSpecs.value(tunnel))
+                        .withDocker(CommandSpecs.value(docker))
+                        .withAcme(CommandSpecs.value(acme)));
     }
 }

@@ -45,10 +45,8 @@ public final class ProcessApi {
 
     private static ProcessApi one(ProcessSearch search, String what) {
         return new ProcessApi(search.one()
-                .orElseThrow(() -> new CommandFailure(
-                        ExitCode.FAILURE,
-                        "no " + what + " answers at " + search.places() + "; " + ProcessSearch.ADVICE
-                                + ". 'scrimp doctor' looks for the reason")));
+                .orElseThrow(() -> new CommandFailure("no " + what + " answers at " + search.places() + "; "
+                        + ProcessSearch.ADVICE + ". 'scrimp doctor' looks for the reason")));
     }
 
     /** Where the process is asked, for messages. */
@@ -64,8 +62,8 @@ public final class ProcessApi {
      */
     public JsonNode get(String target) {
         return find(target)
-                .orElseThrow(() -> new CommandFailure(
-                        ExitCode.FAILURE, address() + " does not know " + target + "; it is of an older version"));
+                .orElseThrow(() ->
+                        new CommandFailure(address() + " does not know " + target + "; it is of an older version"));
     }
 
     /** As {@link #get(String)}, followed by {@link #bind}. */
@@ -75,14 +73,17 @@ public final class ProcessApi {
 
     /** Changes something by a JSON merge patch (RFC 7396), and returns the answer. */
     public JsonNode patch(String target, JsonNode patch) {
-        return ask(() -> client.patch(target, patch.toString(), CHANGE))
-                .orElseThrow(() -> new CommandFailure(ExitCode.FAILURE, address() + " is no load balancer"));
+        return change("PATCH", target, patch);
     }
 
     /** Sends a request that only a load balancer takes, and returns the answer. */
     public JsonNode post(String target, JsonNode body) {
-        return ask(() -> client.send("POST", target, body.toString(), CHANGE))
-                .orElseThrow(() -> new CommandFailure(ExitCode.FAILURE, address() + " is no load balancer"));
+        return change("POST", target, body);
+    }
+
+    private JsonNode change(String method, String target, JsonNode body) {
+        return ask(() -> client.send(method, target, body.toString(), CHANGE))
+                .orElseThrow(() -> new CommandFailure(address() + " is no load balancer"));
     }
 
     /** As {@link #post}, without a body. Empty if the process does not have this resource. */
@@ -104,10 +105,8 @@ public final class ProcessApi {
     public static CommandFailure unknown(String name, JsonNode applications) {
         List<String> names = new ArrayList<>();
         applications.forEach(one -> names.add(one.path("name").asText()));
-        return new CommandFailure(
-                ExitCode.FAILURE,
-                "there is no application " + QuotedText.quote(name) + Suggestion.hint(name, names)
-                        + "; 'scrimp status' lists them");
+        return new CommandFailure("there is no application " + QuotedText.quote(name) + Suggestion.hint(name, names)
+                + "; 'scrimp status' lists them");
     }
 
     /** A text as a segment of a path or as the value of a parameter. */
@@ -129,10 +128,8 @@ public final class ProcessApi {
         try {
             return JsonBinding.STANDARD.fromTree(response, type);
         } catch (JsonBindingException e) {
-            throw new CommandFailure(
-                    ExitCode.FAILURE,
-                    "cannot read the response of the running process (" + e.getMessage()
-                            + "); check that it has the same version as this command");
+            throw new CommandFailure("cannot read the response of the running process (" + e.getMessage()
+                    + "); check that it has the same version as this command");
         }
     }
 
@@ -145,18 +142,13 @@ public final class ProcessApi {
     private Optional<JsonNode> ask(Question question) {
         try {
             AdminClient.Reply reply = question.ask();
-            if (reply.status() == NOT_FOUND) {
-                return Optional.empty();
-            }
-            if (!reply.ok()) {
-                throw new CommandFailure(ExitCode.FAILURE, client.refusal(reply));
-            }
-            return Optional.of(reply.json());
+            return reply.status() == NOT_FOUND
+                    ? Optional.empty()
+                    : Optional.of(client.requireOk(reply).json());
         } catch (JsonProcessingException e) {
-            throw new CommandFailure(ExitCode.FAILURE, address() + " is no load balancer or backend");
+            throw new CommandFailure(address() + " is no load balancer or backend");
         } catch (IOException e) {
-            throw new CommandFailure(
-                    ExitCode.FAILURE, address() + " does not answer any more (" + IoErrorText.text(e) + ")");
+            throw new CommandFailure(address() + " does not answer any more (" + IoErrorText.text(e) + ")");
         }
     }
 }

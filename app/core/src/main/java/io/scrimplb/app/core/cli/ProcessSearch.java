@@ -194,13 +194,11 @@ public final class ProcessSearch {
     public Optional<AdminClient> one() {
         List<Found> first = firstRole();
         if (first.size() > 1) {
-            throw new CommandFailure(
-                    ExitCode.FAILURE,
-                    QuotedText.printable(
-                            "several " + (first.get(0).role() == Role.BACKEND ? "backends" : "load balancers")
-                                    + " run here ("
-                                    + first.stream().map(Found::description).collect(Collectors.joining("; "))
-                                    + "); name one with -c FILE or --admin-address"));
+            throw new CommandFailure(QuotedText.printable(
+                    "several " + (first.get(0).role() == Role.BACKEND ? "backends" : "load balancers")
+                            + " run here ("
+                            + first.stream().map(Found::description).collect(Collectors.joining("; "))
+                            + "); name one with -c FILE or --admin-address"));
         }
         return first.stream().map(Found::client).findFirst();
     }

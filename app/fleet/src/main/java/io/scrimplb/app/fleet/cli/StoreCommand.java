@@ -21,13 +21,12 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /** {@code scrimp store migrate}, {@code move} and {@code prune}. */
-public final class StoreCommand implements Callable<Integer> {
+public final class StoreCommand {
     /** A migration may take longer than anything that a load balancer asks. */
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
@@ -47,9 +46,10 @@ public final class StoreCommand implements Callable<Integer> {
 
     private StoreCommand(CommandContext context, String name, String description, String example) {
         this.context = context;
-        this.spec = CommandSpecs.create(name, description, this, "", "Example:  " + example);
+        this.spec = CommandSpecs.create(name, description, "", "Example:  " + example);
         this.flags = new ConfigFlags(spec);
         spec.addOption(owner);
+        CommandSpecs.runs(spec, this::run);
     }
 
     public static CommandSpec group(CommandContext context) {
@@ -111,8 +111,7 @@ public final class StoreCommand implements Callable<Integer> {
         };
     }
 
-    @Override
-    public Integer call() throws Exception {
+    private int run() throws Exception {
         LoadBalancerConfig config =
                 context.loader().load(flags.request(Optional.empty())).config().loadBalancer();
         StoreConfig.Login login = config.section(StoreConfig.class)
@@ -135,11 +134,11 @@ public final class StoreCommand implements Callable<Integer> {
             }
             return ExitCode.OK;
         } catch (SQLException e) {
-            throw new CommandFailure(ExitCode.FAILURE, login.url() + ": " + Database.reason(e) + advice(e));
+            throw new CommandFailure(login.url() + ": " + Database.reason(e) + advice(e));
         } catch (IOException e) {
-            throw new CommandFailure(ExitCode.FAILURE, state.path() + ": " + IoErrorText.text(e));
+            throw new CommandFailure(state.path() + ": " + IoErrorText.text(e));
         } catch (StoreException e) {
-            throw new CommandFailure(ExitCode.FAILURE, "nothing was moved: " + e.getMessage());
+            throw new CommandFailure("nothing was moved: " + e.getMessage());
         }
     }
 
@@ -177,7 +176,6 @@ public final class StoreCommand implements Callable<Integer> {
         try (EmbeddedFiles files = new EmbeddedFiles(state)) {
             if (files.current().documents().isEmpty()) {
                 throw new CommandFailure(
-                        ExitCode.FAILURE,
                         state.path() + " has no documents; run this as the user of a load balancer and with its"
                                 + " state-dir, or start without documents by 'scrimp store migrate'");
             }
@@ -191,8 +189,7 @@ public final class StoreCommand implements Callable<Integer> {
         if (Files.exists(state.path())) {
             String user = Files.getOwner(state.path()).getName();
             if ("root".equals(System.getProperty("user.name")) && !user.equals("root")) {
-                throw new CommandFailure(
-                        ExitCode.FAILURE, "the load balancer could not read files of root; run this as " + user);
+                throw new CommandFailure("the load balancer could not read files of root; run this as " + user);
             }
         }
         try (EmbeddedFiles files = new EmbeddedFiles(state)) {

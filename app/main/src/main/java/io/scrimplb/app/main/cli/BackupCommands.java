@@ -89,12 +89,9 @@ record BackupCommands(CommandContext context) {
         }
         paths.removeIf(Files::notExists);
         if (paths.isEmpty()) {
-            throw new CommandFailure(
-                    ExitCode.FAILURE,
-                    "there is no state in "
-                            + ProcessSearch.directories(loaded, Role.LOAD_BALANCER)
-                                    .get(0)
-                            + "; run this as the user of the process or with sudo, and with the same -c FILE");
+            throw new CommandFailure("there is no state in "
+                    + ProcessSearch.directories(loaded, Role.LOAD_BALANCER).get(0)
+                    + "; run this as the user of the process or with sudo, and with the same -c FILE");
         }
         loaded.file().ifPresent(paths::add);
         loaded.config().backend().applicationConfigDir().filter(Files::exists).ifPresent(paths::add);
@@ -110,7 +107,7 @@ record BackupCommands(CommandContext context) {
                 var unused = Backup.read(archive);
             }
         } catch (IOException e) {
-            throw new CommandFailure(ExitCode.FAILURE, archive + " exists and is no backup; name another file");
+            throw new CommandFailure(archive + " exists and is no backup; name another file");
         }
     }
 
@@ -153,10 +150,8 @@ record BackupCommands(CommandContext context) {
     private static List<Path> run(Restoration restoration) throws IOException {
         Optional<Path> used = restoration.inUse();
         if (used.isPresent()) {
-            throw new CommandFailure(
-                    ExitCode.FAILURE,
-                    "a process uses " + used.get()
-                            + "; stop it first, with the package by 'systemctl stop scrimplb scrimplb-backend'");
+            throw new CommandFailure("a process uses " + used.get()
+                    + "; stop it first, with the package by 'systemctl stop scrimplb scrimplb-backend'");
         }
         return restoration.run();
     }
@@ -169,9 +164,7 @@ record BackupCommands(CommandContext context) {
 
     private static CommandFailure failure(String consequence, IOException e) {
         String where = e instanceof FileSystemException about ? about.getFile() + ": " : "";
-        return new CommandFailure(
-                ExitCode.FAILURE,
-                QuotedText.printable(consequence + ": " + where + IoErrorText.text(e)
-                        + (e instanceof AccessDeniedException ? "; run this with sudo" : "")));
+        return new CommandFailure(QuotedText.printable(consequence + ": " + where + IoErrorText.text(e)
+                + (e instanceof AccessDeniedException ? "; run this with sudo" : "")));
     }
 }

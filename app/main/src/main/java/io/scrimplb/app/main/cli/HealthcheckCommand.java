@@ -6,40 +6,27 @@ import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessSearch;
-import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code scrimp healthcheck}. */
-final class HealthcheckCommand implements Callable<Integer> {
-    private final CommandContext context;
-    private final CommandSpec spec;
-    private final ConfigFlags flags;
-
-    HealthcheckCommand(CommandContext context) {
-        this.context = context;
-        this.spec = CommandSpecs.create(
+record HealthcheckCommand(CommandContext context) {
+    CommandSpec spec() {
+        CommandSpec spec = CommandSpecs.create(
                 "healthcheck",
-                "Asks the process on this machine whether it is ready.\nExit code 0 means ready," + " 1 not ready.",
-                this,
+                "Asks the process on this machine whether it is ready.\nExit code 0 means ready, 1 not ready.",
                 "",
                 "Example:  HEALTHCHECK CMD java -jar scrimp-proxy.jar healthcheck");
-        this.flags = new ConfigFlags(spec).withProcessAddress();
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
+        return CommandSpecs.runs(spec, () -> check(ProcessSearch.of(context.locate(flags))));
     }
 
-    CommandSpec spec() {
-        return spec;
-    }
+    private int check(ProcessSearch search) {
 
-    @Override
-    public Integer call() throws Exception {
-        LoadedConfig loaded = context.locate(flags);
-        ProcessSearch search = ProcessSearch.of(loaded);
         List<Answer> answers =
                 search.ofFirstRole().stream().map(HealthcheckCommand::ask).toList();
         if (answers.isEmpty()) {

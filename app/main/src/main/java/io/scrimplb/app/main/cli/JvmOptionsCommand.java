@@ -17,32 +17,22 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /** {@code scrimp jvm-options}. */
-final class JvmOptionsCommand implements Callable<Integer> {
-    private final CommandContext context;
-    private final CommandSpec spec;
-    private final ConfigFlags flags;
-    private final PositionalParamSpec role;
-    private final OptionSpec archives;
-
-    JvmOptionsCommand(CommandContext context) {
-        this.context = context;
-        this.spec = CommandSpecs.create(
+record JvmOptionsCommand(CommandContext context) {
+    CommandSpec spec() {
+        CommandSpec spec = CommandSpecs.create(
                 "jvm-options",
                 "Prints options for java that keep a process small.\nThey keep a load balancer within limits.memory. A"
                         + " running JVM cannot change its heap limit, so they have to be known before it starts.",
-                this,
                 "",
                 "Example:  java $(java -jar scrimp-proxy.jar jvm-options lb) \\",
                 "              -jar scrimp-proxy.jar lb");
-        this.flags = new ConfigFlags(spec);
-        this.role = PositionalParamSpec.builder()
+        ConfigFlags flags = new ConfigFlags(spec);
+        PositionalParamSpec role = PositionalParamSpec.builder()
                 .paramLabel("ROLE")
                 .type(Role.class)
                 .converters(CommandSpecs.checked(JvmOptionsCommand::role))
@@ -50,15 +40,22 @@ final class JvmOptionsCommand implements Callable<Integer> {
                 .required(true)
                 .description("lb or backend")
                 .build();
-        this.archives = OptionSpec.builder("--archive")
-                .paramLabel("DIRECTORY")
-                .type(Path.class)
-                .description(
-                        "Also starts faster: keeps the program's classes there in the form that the JVM uses. Creates"
-                                + " that file first if there is none for this jar and this JVM, which takes some seconds")
-                .build();
         spec.addPositional(role);
-        spec.addOption(archives);
+        Supplier<Optional<Path>> directory = CommandSpecs.option(
+                spec,
+                "DIRECTORY",
+                "Also starts faster: keeps the program's classes there in the form that the JVM uses. Creates"
+                        + " that file first if there is none for this jar and this JVM, which takes some seconds",
+                Path::of,
+                "--archive");
+        return CommandSpecs.runs(spec, () -> {
+            List<String> options = new ArrayList<>(plan(role.getValue(), flags).options());
+            if (directory.get().isPresent()) {
+                options.addAll(archive(directory.get().get()));
+            }
+            options.forEach(context.out()::println);
+            return ExitCode.OK;
+        });
     }
 
     private static Role role(String text) {
@@ -69,21 +66,8 @@ final class JvmOptionsCommand implements Callable<Integer> {
         };
     }
 
-    CommandSpec spec() {
-        return spec;
-    }
-
-    @Override
-    public Integer call() throws Exception {
-        Role asked = role.getValue();
-        List<String> options = new ArrayList<>(plan(asked).options());
-        options.addAll(archive(archives.getValue()));
-        options.forEach(context.out()::println);
-        return ExitCode.OK;
-    }
-
     /** A backend needs the same memory everywhere. */
-    private MemoryPlan plan(Role asked) throws ConfigException {
+    private MemoryPlan plan(Role asked, ConfigFlags flags) throws ConfigException {
         if (asked == Role.BACKEND) {
             return MemoryPlan.ofThisMachine(asked, OptionalLong.empty());
         }
@@ -94,11 +78,9 @@ final class JvmOptionsCommand implements Callable<Integer> {
     }
 
     /** A process starts without an archive too, so its options are printed in any case. */
-    private List<String> archive(@Nullable Path directory) throws InterruptedException {
+    private List<String> archive(Path directory) throws InterruptedException {
         Path jar = Path.of(System.getProperty("java.class.path", ""));
-        if (directory == null) {
-            return List.of();
-        }
+
         try {
             if (directory.toString().matches(".*\\s.*")) {
                 throw new IOException("its path has a blank, which the shell would split");

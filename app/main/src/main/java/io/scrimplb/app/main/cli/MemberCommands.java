@@ -2,31 +2,33 @@ package io.scrimplb.app.main.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.scrimplb.app.core.api.CredentialResources;
+import io.scrimplb.app.core.api.MachineEntry;
+import io.scrimplb.app.core.api.ReplicatedReply;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.TextTable;
-import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.app.core.store.credentials.CredentialDirectory;
-import io.scrimplb.membership.Role;
+import io.scrimplb.membership.wire.ClaimsJson;
 import java.io.PrintWriter;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.StreamSupport;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 
 /** The commands that show who may get into the cluster, and that put somebody out. */
 record MemberCommands(CommandContext context) {
     private static final String MACHINES = "/api/v1/machines";
-    private static final String TOKENS = "/api/v1/tokens";
 
     /** A member that has not got the new secret by then loses its connections. */
     private static final Duration ROTATION_WAIT = Duration.ofSeconds(9);
@@ -42,17 +44,21 @@ record MemberCommands(CommandContext context) {
         return listing(spec, MACHINES, answer -> {
             TextTable table =
                     new TextTable("NAME", "ROLE", "STATE", "ADDRESS", "PATH", "VERSION", "JOINED BY", "ID", "LIMITS");
-            answer.path("machines")
-                    .forEach(machine -> table.row(
-                            machine.path("name").asText(),
-                            machine.path("role").asText(),
-                            machine.path("state").asText(),
-                            machine.path("address").asText("-"),
-                            machine.path("path").asText("-"),
-                            machine.path("version").asText("-"),
-                            orDash(machine.path("joined-by").asText()),
-                            id(machine),
-                            limits(machine)));
+            for (MachineEntry machine :
+                    ProcessApi.bind(answer, MachineEntry.Listing.class).machines()) {
+                table.row(
+                        machine.name(),
+                        machine.role(),
+                        machine.state(),
+                        machine.address().orElse("-"),
+                        machine.activity().flatMap(MachineEntry.Activity::path).orElse("-"),
+                        machine.activity()
+                                .flatMap(MachineEntry.Activity::version)
+                                .orElse("-"),
+                        orDash(machine.joinedBy()),
+                        shortId(machine.id()),
+                        limits(machine.limits()));
+            }
             return table;
         });
     }
@@ -63,28 +69,28 @@ record MemberCommands(CommandContext context) {
                 "Lists the tokens and sessions, and the invitations that can still be used.",
                 "",
                 "Example:  scrimp token list");
-        return listing(spec, TOKENS, answer -> {
+        return listing(spec, CredentialResources.TOKENS, answer -> {
             TextTable table = new TextTable("ID", "NAME", "KIND", "ROLE", "EXPIRES", "LIMITS");
-            answer.path("tokens")
-                    .forEach(token -> table.row(
-                            id(token),
-                            orDash(token.path("name").asText()),
-                            token.path("kind").asText(),
-                            token.path("role").asText(),
-                            token.path("expires").asText("-"),
-                            limits(token)));
+            for (CredentialResources.Token token :
+                    ProcessApi.bind(answer, CredentialResources.Tokens.class).tokens()) {
+                table.row(
+                        shortId(token.id()),
+                        orDash(token.name()),
+                        token.kind(),
+                        token.role(),
+                        token.expires().map(Instant::toString).orElse("-"),
+                        limits(token.limits()));
+            }
             return table;
         });
     }
 
     private CommandSpec listing(CommandSpec spec, String resource, Function<JsonNode, TextTable> table) {
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        OptionSpec json =
-                OptionSpec.builder("--json").description("Prints JSON").build();
-        spec.addOption(json);
+        BooleanSupplier json = CommandSpecs.flag(spec, "Prints JSON", "--json");
         return CommandSpecs.runs(spec, () -> {
-            JsonNode answer = loadBalancer(flags).get(resource);
-            if (Boolean.TRUE.equals(json.getValue())) {
+            JsonNode answer = context.loadBalancer(flags).get(resource);
+            if (json.getAsBoolean()) {
                 context.out().println(answer.toPrettyString());
             } else {
                 table.apply(answer).lines(Integer.MAX_VALUE).forEach(context.out()::println);
@@ -103,22 +109,18 @@ record MemberCommands(CommandContext context) {
                 "Its connections, tunnels and routes end on all load balancers. If it has the",
                 "cluster secret, the other members get a new one.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        PositionalParamSpec name = PositionalParamSpec.builder()
-                .paramLabel("NAME")
-                .arity("1")
-                .required(true)
-                .type(String.class)
-                .description("A name or an id from 'scrimp members' or 'scrimp token list'")
-                .build();
-        spec.addPositional(name);
+        Supplier<Optional<String>> name = CommandSpecs.argument(
+                spec, "NAME", true, "A name or an id from 'scrimp members' or 'scrimp token list'");
         return CommandSpecs.runs(spec, () -> {
-            ProcessApi process = loadBalancer(flags);
+            ProcessApi process = context.loadBalancer(flags);
             JsonNode answer = process.post(
-                    "/api/v1/revocations", JsonNodeFactory.instance.objectNode().put("name", name.<String>getValue()));
+                    "/api/v1/revocations",
+                    JsonNodeFactory.instance.objectNode().put("name", name.get().orElseThrow()));
+            CredentialResources.Revoked done = ProcessApi.bind(answer, CredentialResources.Revoked.class);
             context.out()
-                    .println("Revoked " + answer.path("revoked").asText() + ": "
-                            + answer.path("message").asText());
-            return answer.path("rotated").asBoolean() ? awaitRotation(process) : ExitCode.OK;
+                    .println("Revoked " + done.revoked() + ": "
+                            + ProcessApi.bind(answer, ReplicatedReply.class).message());
+            return done.rotated() ? awaitRotation(process) : ExitCode.OK;
         });
     }
 
@@ -133,7 +135,7 @@ record MemberCommands(CommandContext context) {
                 "the old secret is out. It exits with 1 if a connected member has not changed.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         return CommandSpecs.runs(spec, () -> {
-            ProcessApi process = loadBalancer(flags);
+            ProcessApi process = context.loadBalancer(flags);
             process.post("/api/v1/secret/rotate", JsonNodeFactory.instance.objectNode());
             return awaitRotation(process);
         });
@@ -141,22 +143,25 @@ record MemberCommands(CommandContext context) {
 
     private int awaitRotation(ProcessApi process) throws InterruptedException {
         long end = System.nanoTime() + ROTATION_WAIT.toNanos();
-        JsonNode machines = process.get(MACHINES).path("machines");
-        while (!names(machines, "old-secret").isEmpty() && System.nanoTime() - end < 0) {
+        List<MachineEntry> machines =
+                process.get(MACHINES, MachineEntry.Listing.class).machines();
+        while (!names(machines, MachineEntry.OLD_SECRET).isEmpty() && System.nanoTime() - end < 0) {
             Thread.sleep(POLL.toMillis());
-            machines = process.get(MACHINES).path("machines");
+            machines = process.get(MACHINES, MachineEntry.Listing.class).machines();
         }
         PrintWriter out = context.out();
-        out.println("The cluster has a new secret. These members use it: " + names(machines, "up"));
-        String late = names(machines, "old-secret");
+        out.println("The cluster has a new secret. These members use it: " + names(machines, MachineEntry.UP));
+        String late = names(machines, MachineEntry.OLD_SECRET);
         if (!late.isEmpty()) {
             out.println("These still lack it, and lose their connections until they have it; see their log: " + late);
         }
-        String away = names(machines, "away");
+        String away = names(machines, MachineEntry.AWAY);
         if (!away.isEmpty()) {
             out.println("These are away and still lack it; they get it when they return: " + away);
         }
-        int tokens = process.get(TOKENS).path("tokens").size();
+        int tokens = process.get(CredentialResources.TOKENS, CredentialResources.Tokens.class)
+                .tokens()
+                .size();
         if (tokens > 0) {
             out.println("Tokens and invitations that stay valid: " + tokens + "; 'scrimp token list' shows them.");
         }
@@ -166,28 +171,21 @@ record MemberCommands(CommandContext context) {
         return late.isEmpty() ? ExitCode.OK : ExitCode.FAILURE;
     }
 
-    private ProcessApi loadBalancer(ConfigFlags flags) throws ConfigException {
-        return ProcessApi.of(context.locate(flags), Role.LOAD_BALANCER);
-    }
-
-    private static String names(JsonNode machines, String state) {
-        return StreamSupport.stream(machines.spliterator(), false)
-                .filter(machine -> machine.path("state").asText().equals(state))
-                .map(machine -> machine.path("name").asText() + " ("
-                        + machine.path("role").asText() + ")")
+    private static String names(List<MachineEntry> machines, String state) {
+        return machines.stream()
+                .filter(machine -> machine.state().equals(state))
+                .map(machine -> machine.name() + " (" + machine.role() + ")")
                 .collect(Collectors.joining(", "));
     }
 
-    private static String id(JsonNode entry) {
-        String id = entry.path("id").asText();
+    private static String shortId(String id) {
         return orDash(id.substring(0, Math.min(id.length(), CredentialDirectory.SHORT_ID)));
     }
 
-    private static String limits(JsonNode entry) {
-        List<String> all = new ArrayList<>();
-        entry.path("limits").path("domains").forEach(domain -> all.add(domain.asText()));
-        entry.path("limits").path("ports").forEach(ports -> all.add("@" + ports.asText()));
-        entry.path("limits").path("addresses").forEach(network -> all.add("at " + network.asText()));
+    private static String limits(ClaimsJson.Texts limits) {
+        List<String> all = new ArrayList<>(limits.domains());
+        limits.ports().forEach(ports -> all.add("@" + ports));
+        limits.addresses().forEach(network -> all.add("at " + network));
         all.remove("@" + TokenFlags.ANY_PORT.get(0));
         return orDash(String.join(", ", all));
     }

@@ -4,20 +4,14 @@ import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.membership.trust.ClusterSecret;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code scrimp secret}. */
-final class SecretCommand implements Callable<Integer> {
-    private final CommandContext context;
-    private final CommandSpec spec;
-
-    SecretCommand(CommandContext context) {
-        this.context = context;
-        this.spec = CommandSpecs.create(
+record SecretCommand(CommandContext context) {
+    CommandSpec spec() {
+        CommandSpec spec = CommandSpecs.create(
                 "secret",
                 "Prints a new cluster secret, or rotates the present one.",
-                this,
                 "",
                 "You need this only if you configure the secret yourself: 'scrimp lb' makes one,",
                 "and 'scrimp invite' adds machines without it.",
@@ -27,18 +21,12 @@ final class SecretCommand implements Callable<Integer> {
                 "",
                 "Anyone who has the secret can do anything in the cluster. To limit what a",
                 "backend may do, invite it instead: scrimp invite --help");
-    }
-
-    CommandSpec spec() {
-        return spec;
-    }
-
-    @Override
-    public Integer call() {
-        context.out().println(ClusterSecret.generate().reveal());
-        context.hint(
-                "Give this secret to every member: as cluster-secret in its configuration, as SCRIMP_CLUSTER_SECRET, or in"
-                        + " a file that SCRIMP_CLUSTER_SECRET_FILE names. It is not stored anywhere else.");
-        return ExitCode.OK;
+        return CommandSpecs.runs(spec, () -> {
+            context.out().println(ClusterSecret.generate().reveal());
+            context.hint(
+                    "Give this secret to every member: as cluster-secret in its configuration, as SCRIMP_CLUSTER_SECRET, or in"
+                            + " a file that SCRIMP_CLUSTER_SECRET_FILE names. It is not stored anywhere else.");
+            return ExitCode.OK;
+        });
     }
 }

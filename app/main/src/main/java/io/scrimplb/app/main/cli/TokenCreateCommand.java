@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.ApiToken;
 import io.scrimplb.app.core.admin.ApiTokenKey;
+import io.scrimplb.app.core.api.CredentialResources;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
@@ -25,14 +26,12 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import java.util.function.Function;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 
 /** {@code scrimp token create}. Takes the secret only from the configuration, because other users can see arguments. */
-final class TokenCreateCommand implements Callable<Integer> {
+final class TokenCreateCommand {
     private static final String BACKEND = "backend";
     /** A backend needs its token only to join. */
     private static final String JOIN_TTL = "1h";
@@ -52,7 +51,6 @@ final class TokenCreateCommand implements Callable<Integer> {
         this.spec = CommandSpecs.create(
                 "create",
                 "Prints a token for a backend or the admin API. Run this on a load balancer.",
-                this,
                 "",
                 "Examples:",
                 "  scrimp token create --domains '*.example.com' --ports 443 --ttl 1h",
@@ -114,7 +112,7 @@ final class TokenCreateCommand implements Callable<Integer> {
     }
 
     CommandSpec spec() {
-        return spec;
+        return CommandSpecs.runs(spec, this::create);
     }
 
     /** The access to the admin API that a role has; empty for a backend, which joins the cluster. */
@@ -131,8 +129,7 @@ final class TokenCreateCommand implements Callable<Integer> {
         };
     }
 
-    @Override
-    public Integer call() throws Exception {
+    private int create() throws Exception {
         Optional<Access> access = access(value(role, BACKEND));
         checkFlags(access);
         LoadedConfig config = context.loader().load(flags.request(Optional.empty()));
@@ -178,7 +175,7 @@ final class TokenCreateCommand implements Callable<Integer> {
         try {
             ProcessApi.of(config, Role.LOAD_BALANCER)
                     .post(
-                            "/api/v1/tokens",
+                            CredentialResources.TOKENS,
                             JsonNodeFactory.instance
                                     .objectNode()
                                     .put("token", token)
@@ -205,9 +202,10 @@ final class TokenCreateCommand implements Callable<Integer> {
     }
 
     private Claims claims() {
-        Function<String, Optional<String>> given =
-                flag -> Optional.ofNullable(limits.get(flag)).map(option -> option.<String>getValue());
-        return TokenFlags.claims(given.apply("domains"), given.apply("ports"), given.apply("addresses"));
+        return TokenFlags.claims(
+                CommandSpecs.value(limits.get("domains")),
+                CommandSpecs.value(limits.get("ports")),
+                CommandSpecs.value(limits.get("addresses")));
     }
 
     private void warn(Claims claims) {
@@ -233,7 +231,6 @@ final class TokenCreateCommand implements Callable<Integer> {
     }
 
     private static String value(OptionSpec option, String absent) {
-        String given = option.getValue();
-        return given == null ? absent : given;
+        return CommandSpecs.<String>value(option).orElse(absent);
     }
 }

@@ -165,7 +165,8 @@ class ApplicationCommandsTest {
                 new HostPort("127.0.0.1", balancer.adminAddress().orElseThrow().getPort()), Optional.empty());
         assertThat(admin.get(LocalApplicationResources.PATH, PATIENCE).json().findValuesAsText("application"))
                 .containsExactly("wiki=" + wiki + ",a.test/admin");
-        assertThat(admin.patch(
+        assertThat(admin.send(
+                                "PATCH",
                                 "/api/v1/config/applications/wiki",
                                 "{\"filters\": [{\"allow\": \"192.0.2.0/24\"}]}",
                                 PATIENCE)
@@ -366,7 +367,8 @@ class ApplicationCommandsTest {
                 .contains("only on the machine itself");
         AdminClient admin = AdminClient.named(
                 new HostPort("127.0.0.1", balancer.adminAddress().orElseThrow().getPort()), Optional.empty());
-        assertThat(admin.patch(
+        assertThat(admin.send(
+                                "PATCH",
                                 "/api/v1/config/applications/site",
                                 "{\"filters\": [{\"allow\": \"192.0.2.0/24\"}]}",
                                 PATIENCE)
@@ -378,7 +380,7 @@ class ApplicationCommandsTest {
                 .contains("site loses", "which lacks its allow list");
         assertThat(run(there, "add", "-y", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 wiki is served at ");
         assertThat(get("/wiki")).isEqualTo("wiki");
-        assertThat(admin.patch("/api/v1/config/applications/site", "{\"filters\": null}", PATIENCE)
+        assertThat(admin.send("PATCH", "/api/v1/config/applications/site", "{\"filters\": null}", PATIENCE)
                         .ok())
                 .isTrue();
         assertThat(directory.resolve("backend/backend/applications.json"))

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.RequestRefusedException;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.report.EventFeed;
@@ -63,7 +64,7 @@ public final class FleetResources {
         return resources;
     }
 
-    private JsonNode overview(AdminRequest request) throws Readings.RefusedException {
+    private JsonNode overview(AdminRequest request) throws RequestRefusedException {
         return overview.page(
                 Readings.span(request, DAY),
                 Readings.text(request, "filter"),
@@ -71,13 +72,13 @@ public final class FleetResources {
                 Readings.number(request, "limit", USUAL_ROWS, 0, Overview.MAX_ROWS));
     }
 
-    private JsonNode application(AdminRequest request) throws Readings.RefusedException {
+    private JsonNode application(AdminRequest request) throws RequestRefusedException {
         return overview.application(Readings.limited("a name", request.variable("name")), Readings.span(request, DAY))
-                .orElseThrow(() -> new Readings.RefusedException(
+                .orElseThrow(() -> new RequestRefusedException(
                         404, "there is no application of that name; GET /api/v1/applications lists them"));
     }
 
-    private JsonNode certificates(AdminRequest request) throws Readings.RefusedException {
+    private JsonNode certificates(AdminRequest request) throws RequestRefusedException {
         String filter = Readings.text(request, "filter").strip().toLowerCase(Locale.ROOT);
         return some(
                 FleetPart.CERTIFICATES,
@@ -89,7 +90,7 @@ public final class FleetResources {
 
     /** The first entries of a list that pass a test, as many as the request allows, and the {@code count} of all that do. */
     private JsonNode some(FleetPart part, AdminRequest request, Predicate<JsonNode> wanted)
-            throws Readings.RefusedException {
+            throws RequestRefusedException {
         int limit = Readings.number(request, "limit", Integer.MAX_VALUE, 0, Integer.MAX_VALUE);
         ObjectNode all = fleet.read(part, "");
         ObjectNode answer = all.objectNode().setAll(all);
@@ -103,10 +104,10 @@ public final class FleetResources {
         return answer.put("count", count);
     }
 
-    private JsonNode log(AdminRequest request) throws Readings.RefusedException {
+    private JsonNode log(AdminRequest request) throws RequestRefusedException {
         String status = Readings.text(request, "status");
         if (!status.matches("([1-5]xx)?")) {
-            throw new Readings.RefusedException(400, "status has to be 2xx, 3xx, 4xx or 5xx");
+            throw new RequestRefusedException(400, "status has to be 2xx, 3xx, 4xx or 5xx");
         }
         LogQuery query = new LogQuery(
                 Readings.text(request, "application"),
@@ -136,7 +137,7 @@ public final class FleetResources {
                 : Readings.reply(request, same -> eventList(same, after));
     }
 
-    private JsonNode eventList(AdminRequest request, Instant since) throws Readings.RefusedException {
+    private JsonNode eventList(AdminRequest request, Instant since) throws RequestRefusedException {
         var query = new EventQuery(
                 since,
                 Readings.number(request, "limit", Integer.MAX_VALUE, 1, Integer.MAX_VALUE),

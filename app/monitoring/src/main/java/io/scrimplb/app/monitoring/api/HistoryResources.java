@@ -3,6 +3,7 @@ package io.scrimplb.app.monitoring.api;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.RequestRefusedException;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.monitoring.report.EventQuery;
@@ -28,11 +29,11 @@ public final class HistoryResources {
         return List.of(Readings.resource("history", this::history), Readings.resource("usage", this::usage));
     }
 
-    private JsonNode history(AdminRequest request) throws Readings.RefusedException {
+    private JsonNode history(AdminRequest request) throws RequestRefusedException {
         String application = Readings.text(request, "application");
         String loadBalancer = Readings.text(request, "load-balancer");
         if (!application.isEmpty() && !loadBalancer.isEmpty()) {
-            throw new Readings.RefusedException(400, "ask for an application or for a load-balancer, not for both");
+            throw new RequestRefusedException(400, "ask for an application or for a load-balancer, not for both");
         }
         Scope scope =
                 !application.isEmpty() ? Scope.APPLICATION : loadBalancer.isEmpty() ? Scope.FLEET : Scope.LOAD_BALANCER;
@@ -46,7 +47,7 @@ public final class HistoryResources {
         return answer.set("marks", fleet.read(FleetPart.EVENTS, marks.text()).path(FleetPart.EVENTS.label()));
     }
 
-    private JsonNode usage(AdminRequest request) throws Readings.RefusedException {
+    private JsonNode usage(AdminRequest request) throws RequestRefusedException {
         ObjectNode answer = fleet.read(FleetPart.USAGE, Readings.text(request, "application"))
                 .deepCopy();
         return answer.set("days", answer.remove(FleetPart.USAGE.label()));

@@ -1,9 +1,7 @@
 package io.scrimplb.app.monitoring.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.api.MachineEntry;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
@@ -28,6 +26,7 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.wire.ClaimsJson;
 import io.scrimplb.seed.address.HostAddresses;
 import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.seed.io.JsonBinding;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -112,61 +111,59 @@ public final class MachineResource implements Feature, MembershipEvents {
                             .add(application.name(), endpoint.address()));
         }
         Map<String, Instant> departures = fleet.departures();
-        ObjectNode answer = JsonNodeFactory.instance.objectNode();
-        ArrayNode list = answer.putArray("machines");
+        List<MachineEntry> machines = new ArrayList<>();
         for (MemberListing listing : access.directory().members()) {
-            ObjectNode row = list.addObject().put("name", listing.name()).put("role", listing.role());
-            row.put("id", listing.credential()).put("joined-by", listing.joinedBy());
-            row.put("state", listing.present().isEmpty() ? "away" : listing.hasPresentSecret() ? "up" : "old-secret");
-            listing.present().ifPresent(member -> row.put("address", AddressText.of(member.address())));
-            ClaimsJson.write(listing.claims(), row.putObject("limits"));
-            row.put("tenant", !listing.claims().isOperator());
-            MemberStatus member =
-                    listing.present().map(present -> members.get(present.id())).orElse(null);
-            String host = member == null ? listing.name() : member.host();
-            row.put("host", host).put("self", member != null && member.self());
-            row.put(
-                    "service",
-                    shared.get()
-                            .member(host, member == null ? host : member.handle())
-                            .name()
-                            .toLowerCase(Locale.ROOT));
-            if (member != null) {
-                describe(member, offered.getOrDefault(member.handle(), new Offered()), loadBalancers, row);
-            } else if (listing.present().isEmpty() && departures.containsKey(host)) {
-                row.put("last-seen", departures.get(host).toString());
-            }
+            Optional<MemberStatus> member = listing.present().map(present -> members.get(present.id()));
+            String host = member.map(MemberStatus::host).orElse(listing.name());
+            String handle = member.map(MemberStatus::handle).orElse(host);
+            boolean away = listing.present().isEmpty();
+            machines.add(new MachineEntry(
+                    listing.name(),
+                    listing.role(),
+                    listing.credential(),
+                    listing.joinedBy(),
+                    away ? MachineEntry.AWAY : listing.hasPresentSecret() ? MachineEntry.UP : MachineEntry.OLD_SECRET,
+                    listing.present().map(present -> AddressText.of(present.address())),
+                    ClaimsJson.texts(listing.claims()),
+                    !listing.claims().isOperator(),
+                    host,
+                    member.filter(MemberStatus::self).isPresent(),
+                    shared.get().member(host, handle).name().toLowerCase(Locale.ROOT),
+                    member.map(
+                            present -> activity(present, offered.getOrDefault(handle, new Offered()), loadBalancers)),
+                    Optional.ofNullable(away ? departures.get(host) : null)));
         }
-        return answer;
+        return JsonBinding.STANDARD.toTree(new MachineEntry.Listing(machines), MachineEntry.Listing.class);
     }
 
-    private void describe(MemberStatus member, Offered offered, List<HostReport.Entry> loadBalancers, ObjectNode row) {
-        row.put("member", member.handle()).put("application-count", offered.count);
-        offered.first.forEach(row.putArray("applications")::add);
+    private MachineEntry.Activity activity(MemberStatus member, Offered offered, List<HostReport.Entry> loadBalancers) {
+        // A load balancer reports on its own host.
+        Optional<HostReport.Entry> own = loadBalancers.stream()
+                .filter(report -> report.id().equals(member.id()))
+                .findFirst();
+        var load = conditions.hostLoad(member.id());
+        return new MachineEntry.Activity(
+                member.handle(),
+                offered.count,
+                offered.first,
+                path(member, offered),
+                own.map(HostReport.Entry::version).or(() -> Optional.ofNullable(versions.get(member.id()))),
+                own.flatMap(HostReport.Entry::cpu).or(() -> load.map(host -> TrafficStats.rounded(host.cpu()))),
+                own.flatMap(HostReport.Entry::memory).or(() -> load.map(host -> TrafficStats.rounded(host.memory()))),
+                loadBalancers.stream()
+                        .mapToInt(report -> report.inFlight().getOrDefault(member.handle(), 0))
+                        .sum());
+    }
+
+    private static Optional<String> path(MemberStatus member, Offered offered) {
         InetAddress address = host(member.address());
         boolean here = address != null && (address.isLoopbackAddress() || HostAddresses.isLocal(address));
         if (offered.tunnelled) {
-            row.put("path", "tunnel");
+            return Optional.of("tunnel");
         } else if (member.self() || here) {
-            row.put("path", "local");
-        } else if (offered.remote || member.role() == Role.LOAD_BALANCER) {
-            row.put("path", "direct");
+            return Optional.of("local");
         }
-        Optional.ofNullable(versions.get(member.id())).ifPresent(version -> row.put("version", version));
-        conditions
-                .hostLoad(member.id())
-                .ifPresent(load -> row.put("cpu", TrafficStats.rounded(load.cpu()))
-                        .put("memory", TrafficStats.rounded(load.memory())));
-        int inFlight = 0;
-        for (HostReport.Entry report : loadBalancers) {
-            inFlight += report.inFlight().getOrDefault(member.handle(), 0);
-            if (report.id().equals(member.id())) {
-                row.put("version", report.version());
-                report.cpu().ifPresent(cpu -> row.put("cpu", cpu));
-                report.memory().ifPresent(memory -> row.put("memory", memory));
-            }
-        }
-        row.put("in-flight", inFlight);
+        return offered.remote || member.role() == Role.LOAD_BALANCER ? Optional.of("direct") : Optional.empty();
     }
 
     /** @param address with a port */

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.RequestRefusedException;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.monitoring.report.HistorySpan;
 import io.scrimplb.seed.io.JsonTrees;
@@ -23,19 +24,8 @@ final class Readings {
     private static final Pattern GZIP = Pattern.compile("(?i)(^|,)\\s*gzip\\s*(,|$|;\\s*q=(1|0\\.0*[1-9]))");
     private static final JsonTrees JSON = new JsonTrees();
 
-    /** A request that cannot be answered, with the line that says why. */
-    static final class RefusedException extends IOException {
-        private static final long serialVersionUID = 1;
-        private final int status;
-
-        RefusedException(int status, String message) {
-            super(message);
-            this.status = status;
-        }
-    }
-
     interface Reader {
-        JsonNode read(AdminRequest request) throws RefusedException;
+        JsonNode read(AdminRequest request) throws RequestRefusedException;
     }
 
     private Readings() {}
@@ -46,12 +36,7 @@ final class Readings {
     }
 
     static Reply reply(AdminRequest request, Reader reader) throws IOException {
-        byte[] body;
-        try {
-            body = JSON.writeValueAsBytes(reader.read(request));
-        } catch (RefusedException e) {
-            return Reply.text(e.status, String.valueOf(e.getMessage()));
-        }
+        byte[] body = JSON.writeValueAsBytes(reader.read(request));
         if (body.length < SHORTEST_COMPRESSED_BYTES
                 || !GZIP.matcher(request.headers().getOrDefault("accept-encoding", ""))
                         .find()) {
@@ -67,33 +52,34 @@ final class Readings {
     }
 
     /** Empty if the parameter is missing. */
-    static String text(AdminRequest request, String name) throws RefusedException {
+    static String text(AdminRequest request, String name) throws RequestRefusedException {
         return limited(name, request.parameter(name).orElse(""));
     }
 
-    static String limited(String name, String text) throws RefusedException {
+    static String limited(String name, String text) throws RequestRefusedException {
         if (text.length() > MAX_TEXT_CHARS) {
-            throw new RefusedException(400, name + " may have " + MAX_TEXT_CHARS + " characters");
+            throw new RequestRefusedException(400, name + " may have " + MAX_TEXT_CHARS + " characters");
         }
         return text;
     }
 
-    static int number(AdminRequest request, String name, int usual, int least, int most) throws RefusedException {
+    static int number(AdminRequest request, String name, int usual, int least, int most)
+            throws RequestRefusedException {
         String text = request.parameter(name).orElse(null);
         if (text == null) {
             return usual;
         }
         long number = text.matches("[0-9]{1,10}") ? Long.parseLong(text) : -1;
         if (number < least || number > most) {
-            throw new RefusedException(
+            throw new RequestRefusedException(
                     400,
                     name + " has to be a number from " + least + (most == Integer.MAX_VALUE ? " on" : " to " + most));
         }
         return (int) number;
     }
 
-    static HistorySpan span(AdminRequest request, String usual) throws RefusedException {
+    static HistorySpan span(AdminRequest request, String usual) throws RequestRefusedException {
         return HistorySpan.of(request.parameter("span").orElse(usual))
-                .orElseThrow(() -> new RefusedException(400, "span has to be 15m, 1h, 24h or 30d"));
+                .orElseThrow(() -> new RequestRefusedException(400, "span has to be 15m, 1h, 24h or 30d"));
     }
 }

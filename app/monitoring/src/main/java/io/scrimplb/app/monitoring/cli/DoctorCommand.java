@@ -26,42 +26,31 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code scrimp doctor}. */
-public final class DoctorCommand implements Callable<Integer> {
+public record DoctorCommand(CommandContext context) {
     /** The process needs up to {@link Doctor#LIMIT} for the answer. */
     private static final Duration ANSWER = Doctor.LIMIT.plusSeconds(3);
 
-    private final CommandContext context;
-    private final CommandSpec spec;
-    private final ConfigFlags flags;
-
-    public DoctorCommand(CommandContext context) {
-        this.context = context;
-        this.spec = CommandSpecs.create(
+    public CommandSpec spec() {
+        CommandSpec spec = CommandSpecs.create(
                 "doctor",
                 "Looks for faults and says how to mend them.\nChecks the load balancer or backend on this machine and"
                         + " what is around it: ports, firewalls, seeds, DNS, certificates, applications, clocks and"
                         + " limits. If none runs here, checks whether it could start.",
-                this,
                 "",
                 "Example:  scrimp doctor",
                 "          scrimp doctor -c scrimp.json || echo 'something is wrong'",
                 "",
                 "One line for each check: ok, ? (could not be checked), warning or FAULT.",
                 "Exit code 0 means no fault, 1 that there is one. It takes up to 8 seconds.");
-        this.flags = new ConfigFlags(spec).withProcessAddress();
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
+        return CommandSpecs.runs(spec, () -> examine(context.loader().load(flags.request(Optional.empty()))));
     }
 
-    public CommandSpec spec() {
-        return spec;
-    }
+    private int examine(LoadedConfig loaded) {
 
-    @Override
-    public Integer call() throws Exception {
-        LoadedConfig loaded = context.loader().load(flags.request(Optional.empty()));
         ProcessSearch search = ProcessSearch.of(loaded);
         Map<String, List<Diagnosis>> findings = new LinkedHashMap<>();
         // Both roles may run on one machine.
@@ -81,19 +70,13 @@ public final class DoctorCommand implements Callable<Integer> {
     }
 
     private static List<Diagnosis> ask(AdminClient process) {
-        AdminClient.Reply reply;
         try {
-            reply = process.get("/api/v1/doctor", ANSWER);
-        } catch (IOException e) {
-            throw new CommandFailure(ExitCode.FAILURE, process.address() + " does not answer; look at its log");
-        }
-        if (!reply.ok()) {
-            throw new CommandFailure(ExitCode.FAILURE, process.refusal(reply));
-        }
-        try {
+            AdminClient.Reply reply = process.requireOk(process.get("/api/v1/doctor", ANSWER));
             return Findings.JSON.fromTree(reply.json(), Findings.class).checks();
         } catch (JsonProcessingException | JsonBindingException e) {
-            throw new CommandFailure(ExitCode.FAILURE, process.address() + " is no load balancer or backend");
+            throw new CommandFailure(process.address() + " is no load balancer or backend");
+        } catch (IOException e) {
+            throw new CommandFailure(process.address() + " does not answer; look at its log");
         }
     }
 

@@ -1,6 +1,5 @@
 package io.scrimplb.app.monitoring.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
@@ -8,11 +7,8 @@ import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.FigureText;
 import io.scrimplb.app.core.cli.ProcessApi;
-import io.scrimplb.app.core.config.ConfigException;
-import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.report.RequestEntry;
-import io.scrimplb.membership.Role;
 import io.scrimplb.seed.io.JsonBinding;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,15 +22,13 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 
 /** {@code scrimp logs}. Follows by asking again and again, so it goes on through a restart or a replacement of the load balancer. */
-public final class LogsCommand implements Callable<Integer> {
+public final class LogsCommand {
     private static final String LOG = "/api/v1/log";
     private static final int DEFAULT_LINES = 50;
     private static final Duration PAUSE = Duration.ofMillis(500);
@@ -47,14 +41,17 @@ public final class LogsCommand implements Callable<Integer> {
 
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT);
 
+    /** @param unanswered names of the load balancers whose requests are missing */
+    private record Log(List<RequestEntry> log, List<String> unanswered) {}
+
     private final CommandContext context;
     private final CommandSpec spec;
-    private final ConfigFlags flags;
+
     private final Supplier<Optional<String>> application;
     private final BooleanSupplier follow;
     private final BooleanSupplier errors;
     private final BooleanSupplier json;
-    private final OptionSpec lines;
+
     private final Set<String> seen = new LinkedHashSet<>();
     private String trouble = "";
 
@@ -63,27 +60,27 @@ public final class LogsCommand implements Callable<Integer> {
         this.spec = CommandSpecs.create(
                 "logs",
                 "Shows the last requests at all load balancers.",
-                this,
                 "",
                 "Example:  scrimp logs blog -f",
                 "          scrimp logs --errors",
                 "",
                 "It needs no setting. Load balancers keep these requests only in memory, and of",
                 "a busy application only some. The key access-log writes all to a file.");
-        this.flags = new ConfigFlags(spec).withProcessAddress();
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         this.application = CommandSpecs.argument(spec, "APP", false, "Only the requests to this application");
         this.follow = CommandSpecs.flag(spec, "Goes on with new requests, until Ctrl-C", "-f", "--follow");
         this.errors = CommandSpecs.flag(
                 spec, "Only those that got a status of 500 or more, or no complete response", "--errors");
         this.json = CommandSpecs.flag(spec, "Prints one JSON object for each request", "--json");
-        this.lines = OptionSpec.builder("-n", "--lines")
-                .paramLabel("N")
-                .type(Integer.class)
-                .converters(CommandSpecs.checked(LogsCommand::lines))
-                .description(
-                        "How many past requests to show, 0 to " + LogQuery.MAX_LIMIT + ". Default: " + DEFAULT_LINES)
-                .build();
-        spec.addOption(lines);
+        Supplier<Optional<Integer>> lines = CommandSpecs.option(
+                spec,
+                "N",
+                "How many past requests to show, 0 to " + LogQuery.MAX_LIMIT + ". Default: " + DEFAULT_LINES,
+                LogsCommand::lines,
+                "-n",
+                "--lines");
+        CommandSpecs.runs(
+                spec, () -> show(context.loadBalancer(flags), lines.get().orElse(DEFAULT_LINES)));
     }
 
     private static int lines(String text) {
@@ -97,14 +94,10 @@ public final class LogsCommand implements Callable<Integer> {
         return spec;
     }
 
-    @Override
-    public Integer call() throws ConfigException, InterruptedException {
-        LoadedConfig loaded = context.locate(flags);
-        ProcessApi process = ProcessApi.of(loaded, Role.LOAD_BALANCER);
+    private int show(ProcessApi process, int wanted) throws InterruptedException {
         application.get().ifPresent(process::application);
         long answered = System.nanoTime();
         List<RequestEntry> past = fresh(process, 0);
-        int wanted = Objects.requireNonNullElse(lines.<Integer>getValue(), DEFAULT_LINES);
         print(past.subList(Math.max(0, past.size() - wanted), past.size()));
         if (past.isEmpty() && !follow.getAsBoolean()) {
             context.hint(
@@ -126,17 +119,14 @@ public final class LogsCommand implements Callable<Integer> {
 
     /** The requests that no earlier answer had, the oldest first. */
     private List<RequestEntry> fresh(ProcessApi process, long withinSeconds) {
-        JsonNode answer = process.get(
+        Log answer = process.get(
                 LOG + "?limit=" + LogQuery.MAX_LIMIT + "&within=" + withinSeconds + "&errors=" + errors.getAsBoolean()
-                        + "&application=" + ProcessApi.encoded(application.get().orElse("")));
-        JsonNode unanswered = answer.path("unanswered");
-        warn(
-                unanswered.isEmpty()
-                        ? ""
-                        : "the requests of " + unanswered.path(0).asText() + " are missing: it does not answer");
+                        + "&application=" + ProcessApi.encoded(application.get().orElse("")),
+                Log.class);
+        List<String> unanswered = answer.unanswered();
+        warn(unanswered.isEmpty() ? "" : "the requests of " + unanswered.get(0) + " are missing: it does not answer");
         List<RequestEntry> fresh = new ArrayList<>();
-        for (JsonNode entry : answer.path("log")) {
-            RequestEntry request = ProcessApi.bind(entry, RequestEntry.class);
+        for (RequestEntry request : answer.log()) {
             // With the time, because the serial numbers begin again after a restart.
             if (seen.add(request.loadBalancer() + " " + request.serial() + " " + request.time())) {
                 fresh.add(request);

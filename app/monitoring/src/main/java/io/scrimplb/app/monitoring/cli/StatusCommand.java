@@ -9,39 +9,29 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.FigureText;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.TextTable;
-import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.membership.Role;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Callable;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 
 /** {@code scrimp status}. */
-public final class StatusCommand implements Callable<Integer> {
+public record StatusCommand(CommandContext context) {
     /** Rows of each table, so that all of it fits on a screen. */
     private static final int MAX_ROWS = 12;
 
     /** Problems matter more than the size of a screen. */
     private static final int MAX_PROBLEMS = 100;
 
-    private final CommandContext context;
-    private final CommandSpec spec;
-    private final ConfigFlags flags;
-    private final OptionSpec json;
-    private final Supplier<Optional<String>> application;
-
-    public StatusCommand(CommandContext context) {
-        this.context = context;
-        this.spec = CommandSpecs.create(
+    public CommandSpec spec() {
+        CommandSpec spec = CommandSpecs.create(
                 "status",
                 "Shows how the applications and the members do.\nApplications with trouble come first, and each problem"
                         + " has its cure. At a backend, shows what the backend knows.",
-                this,
                 "",
                 "Example:  scrimp status",
                 "          scrimp status blog",
@@ -49,28 +39,21 @@ public final class StatusCommand implements Callable<Integer> {
                 "",
                 "'failing' means that clients get errors although endpoints pass their checks.",
                 "'needs attention' means that one of the listed problems is about it.");
-        this.flags = new ConfigFlags(spec).withProcessAddress();
-        this.json = OptionSpec.builder("--json")
-                .description("Prints all of it as JSON, also what does not fit on a screen")
-                .build();
-        spec.addOption(json);
-        this.application = CommandSpecs.argument(
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
+        BooleanSupplier json =
+                CommandSpecs.flag(spec, "Prints all of it as JSON, also what does not fit on a screen", "--json");
+        Supplier<Optional<String>> application = CommandSpecs.argument(
                 spec, "APP", false, "Shows the routes, endpoints and last failures of this application");
+        return CommandSpecs.runs(
+                spec, () -> show(ProcessApi.find(context.locate(flags)), application.get(), json.getAsBoolean()));
     }
 
-    public CommandSpec spec() {
-        return spec;
-    }
-
-    @Override
-    public Integer call() throws Exception {
-        LoadedConfig loaded = context.locate(flags);
-        ProcessApi process = ProcessApi.find(loaded);
+    private int show(ProcessApi process, Optional<String> name, boolean json) {
         StatusReader reader = new StatusReader(process);
-        Optional<String> name = application.get();
+
         if (name.isPresent()) {
             ApplicationDetails report = new ApplicationDetails(process, reader, name.get());
-            if (json.getValue() == null) {
+            if (!json) {
                 report.print(context.out());
             } else {
                 context.out().println(report.json().toPrettyString());
@@ -85,7 +68,7 @@ public final class StatusCommand implements Callable<Integer> {
                 .ifPresent(counts -> all.putObject("bans")
                         .put("operator", counts.path("operator").asInt())
                         .put("automatic", counts.path("automatic").asInt()));
-        if (json.getValue() == null) {
+        if (!json) {
             print(fleet, sentence);
             printBans(all.path("bans"));
 

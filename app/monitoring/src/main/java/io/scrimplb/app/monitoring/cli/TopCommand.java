@@ -8,47 +8,35 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.Terminal;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code scrimp top}. */
-public final class TopCommand implements Callable<Integer> {
+public record TopCommand(CommandContext context) {
     private static final long INTERVAL_MILLIS = 1_000;
     /** For output that is not a terminal. */
     private static final int PLAIN_COLUMNS = 160;
 
     private static final char QUIT = 'q';
 
-    private final CommandContext context;
-    private final CommandSpec spec;
-    private final ConfigFlags flags;
-
-    public TopCommand(CommandContext context) {
-        this.context = context;
-        this.spec = CommandSpecs.create(
+    public CommandSpec spec() {
+        CommandSpec spec = CommandSpecs.create(
                 "top",
                 "Shows the traffic of the applications, renewed every second.\nAsks a load balancer.",
-                this,
                 "",
                 "Example:  scrimp top",
                 "",
                 "q or Ctrl-C ends it, n shows the endpoints, a the applications. r, e, 9 and f",
                 "sort by requests, errors, 99th percentile and requests in flight.",
                 "If the output is not a terminal, it prints the table once.");
-        this.flags = new ConfigFlags(spec).withProcessAddress();
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
+        return CommandSpecs.runs(spec, () -> show(new StatusReader(ProcessApi.find(context.locate(flags)))));
     }
 
-    public CommandSpec spec() {
-        return spec;
-    }
+    private int show(StatusReader reader) throws InterruptedException {
 
-    @Override
-    public Integer call() throws Exception {
-        StatusReader reader = new StatusReader(ProcessApi.find(context.locate(flags)));
         TopTable table = new TopTable();
         if (reader.ofBackend()) {
             throw new CommandFailure(
-                    ExitCode.FAILURE,
                     "a backend does not know the traffic; run this at a load balancer, or name its address with"
                             + " --admin-address");
         }
@@ -89,8 +77,7 @@ public final class TopCommand implements Callable<Integer> {
                 }
             }
         } catch (IOException e) {
-            throw new CommandFailure(
-                    ExitCode.FAILURE, "this terminal cannot be used; 'scrimp top | cat' prints the table once");
+            throw new CommandFailure("this terminal cannot be used; 'scrimp top | cat' prints the table once");
         }
     }
 }

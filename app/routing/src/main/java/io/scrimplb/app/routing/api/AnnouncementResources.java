@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.RequestRefusedException;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.api.Confirmation;
 import io.scrimplb.app.core.api.ReplicatedReply;
@@ -70,18 +71,6 @@ public final class AnnouncementResources {
                 new Resource("DELETE", ONE, Access.ANNOUNCE, this::end));
     }
 
-    /** A refusal for the caller. */
-    private static final class RejectedException extends Exception {
-        private static final long serialVersionUID = 1;
-
-        private final transient Reply reply;
-
-        RejectedException(int status, String text) {
-            super(text);
-            reply = Reply.text(status, text);
-        }
-    }
-
     private Reply announce(AdminRequest request) throws IOException {
         try {
             Duration length = value("lease", LENGTH, request.parameter("lease").orElse(DEFAULT_LENGTH));
@@ -99,7 +88,7 @@ public final class AnnouncementResources {
                     length);
             Effects effects = await(leases.effectsOf(wanted));
             Optional<Reply> unsaved = Confirmation.isDryRun(request)
-                    ? Optional.of(json(200, Confirmation.preview(effects)))
+                    ? Optional.of(json(200, Confirmation.preview(effects, Optional.empty())))
                     : Confirmation.refusal(request, effects);
             if (unsaved.isPresent()) {
                 return unsaved.get();
@@ -111,14 +100,13 @@ public final class AnnouncementResources {
             }
             boolean served = write(lease.result(), json);
             Replication replication = lease.replication();
-            json.put("message", withMissing(json.path("message").asText(), replication));
+            String message = withMissing(json.path("message").asText(), replication);
             int status = ReplicatedReply.of(replication, json).status();
+            json.put("message", message);
             return json(served ? status : 202, json);
         } catch (ConfigException e) {
             return Reply.text(
                     422, e.problems().stream().map(ConfigProblem::toString).collect(Collectors.joining("; ")));
-        } catch (RejectedException e) {
-            return e.reply;
         }
     }
 
@@ -135,9 +123,10 @@ public final class AnnouncementResources {
     }
 
     /** Otherwise a token for one server could announce another one, or take its place. */
-    private static void checkAddress(InetAddress address, InetAddress client, Claims claims) throws RejectedException {
+    private static void checkAddress(InetAddress address, InetAddress client, Claims claims)
+            throws RequestRefusedException {
         if (!address.equals(client) && !claims.allowsAddress(address)) {
-            throw new RejectedException(
+            throw new RequestRefusedException(
                     403,
                     "this token does not allow the address " + address.getHostAddress() + "; this request comes from "
                             + client.getHostAddress() + ": announce from the server itself, or use a token that names"
@@ -149,51 +138,39 @@ public final class AnnouncementResources {
         if (Confirmation.isDryRun(request)) {
             return Reply.text(400, "nothing was changed, but the end of an announcement has no dry-run");
         }
-        try {
-            String name = request.variable("name");
-            Claims claims = request.caller().claims();
-            InetAddress client = withoutZone(request.client());
-            Optional<String> wanted = request.parameter("address");
-            InetAddress address = wanted.isPresent() ? value("address", NetworkTypes.ADDRESS, wanted.get()) : client;
-            checkAddress(address, client, claims);
-            LeaseService.Stored<List<String>> ended = await(leases.end(name, address, claims));
-            if (!ended.result().isEmpty()) {
-                return Reply.text(
-                        ended.replication().isProvisional() ? 202 : 200,
-                        withMissing("removed " + String.join(", ", ended.result()), ended.replication()));
-            }
-            List<String> others =
-                    named(name, claims).stream().map(LeaseView::endpoint).toList();
+        String name = request.variable("name");
+        Claims claims = request.caller().claims();
+        InetAddress client = withoutZone(request.client());
+        Optional<String> wanted = request.parameter("address");
+        InetAddress address = wanted.isPresent() ? value("address", NetworkTypes.ADDRESS, wanted.get()) : client;
+        checkAddress(address, client, claims);
+        LeaseService.Stored<List<String>> ended = await(leases.end(name, address, claims));
+        if (!ended.result().isEmpty()) {
             return Reply.text(
-                    404,
-                    "no server at " + address.getHostAddress() + " announced " + name
-                            + (others.isEmpty()
-                                    ? ""
-                                    : "; there is " + String.join(", ", others) + ": name it with ?address="));
-        } catch (RejectedException e) {
-            return e.reply;
+                    ended.replication().isProvisional() ? 202 : 200,
+                    withMissing("removed " + String.join(", ", ended.result()), ended.replication()));
         }
+        List<String> others =
+                named(name, claims).stream().map(LeaseView::endpoint).toList();
+        return Reply.text(
+                404,
+                "no server at " + address.getHostAddress() + " announced " + name
+                        + (others.isEmpty()
+                                ? ""
+                                : "; there is " + String.join(", ", others) + ": name it with ?address="));
     }
 
     private Reply all(AdminRequest request) throws IOException {
-        try {
-            return reply(await(leases.list(Claims.UNLIMITED)));
-        } catch (RejectedException e) {
-            return e.reply;
-        }
+        return reply(await(leases.list(Claims.UNLIMITED)));
     }
 
     private Reply one(AdminRequest request) throws IOException {
-        try {
-            String name = request.variable("name");
-            List<LeaseView> found = named(name, request.caller().claims());
-            return found.isEmpty() ? Reply.text(404, "nobody announced " + name + " here") : reply(found);
-        } catch (RejectedException e) {
-            return e.reply;
-        }
+        String name = request.variable("name");
+        List<LeaseView> found = named(name, request.caller().claims());
+        return found.isEmpty() ? Reply.text(404, "nobody announced " + name + " here") : reply(found);
     }
 
-    private List<LeaseView> named(String name, Claims claims) throws IOException, RejectedException {
+    private List<LeaseView> named(String name, Claims claims) throws IOException {
         return await(leases.list(claims)).stream()
                 .filter(lease -> ApplicationVersion.isNamedBy(
                         name, lease.application().name(), lease.application().version()))
@@ -243,10 +220,8 @@ public final class AnnouncementResources {
         json.put("name", lease.application().name());
         json.put("endpoint", lease.endpoint());
         json.put("message", message);
-        ArrayNode served = json.putArray("served-at");
-        urls.forEach(served::add);
-        ArrayNode faults = json.putArray("problems");
-        problems.forEach(faults::add);
+        urls.forEach(json.putArray("served-at")::add);
+        problems.forEach(json.putArray("problems")::add);
         json.put("announced-by", lease.by());
         json.put("lease-seconds", lease.length().toSeconds());
         json.put("left-seconds", lease.left().plusMillis(500).toSeconds());
@@ -257,11 +232,11 @@ public final class AnnouncementResources {
         return !urls.isEmpty() && answers;
     }
 
-    private static <T> T value(String name, ScalarType<T> type, String text) throws RejectedException {
+    private static <T> T value(String name, ScalarType<T> type, String text) throws RequestRefusedException {
         try {
             return type.parse(text);
         } catch (BadValueException bad) {
-            throw new RejectedException(400, name + " " + bad.reason());
+            throw new RequestRefusedException(400, name + " " + bad.reason());
         }
     }
 
@@ -270,16 +245,17 @@ public final class AnnouncementResources {
         return InetAddress.getByAddress(address.getAddress());
     }
 
-    private static <T> T await(CompletableFuture<T> answer) throws IOException, RejectedException {
+    private static <T> T await(CompletableFuture<T> answer) throws IOException {
         try {
             return answer.get(WAIT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof LeaseException refused) {
-                throw new RejectedException(refused.isTemporary() ? 503 : 422, String.valueOf(refused.getMessage()));
+                throw new RequestRefusedException(
+                        refused.isTemporary() ? 503 : 422, String.valueOf(refused.getMessage()));
             }
             throw new IOException("announcements cannot be handled", e);
         } catch (TimeoutException e) {
-            throw new RejectedException(
+            throw new RequestRefusedException(
                     504, "no answer in " + WAIT_SECONDS + " s; the change may have been made, try again");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

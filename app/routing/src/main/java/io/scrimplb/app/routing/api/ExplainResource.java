@@ -9,9 +9,7 @@ import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.proxy.explain.Explanation;
 import io.scrimplb.proxy.explain.HypotheticalRequest;
-import io.scrimplb.seed.io.JsonBinding;
 import java.net.InetAddress;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -74,7 +72,7 @@ public final class ExplainResource {
             steps.add(explain(last));
         }
         ExplainReport report = ExplainReport.of(steps, advice.about(last, steps.get(steps.size() - 1)), withPaths);
-        return Reply.json(200, JsonBinding.STANDARD.toText(report).getBytes(StandardCharsets.UTF_8));
+        return Reply.json(200, report);
     }
 
     /** One at a time, because it may take some ten milliseconds of computing, and never more than one core from the proxy. */

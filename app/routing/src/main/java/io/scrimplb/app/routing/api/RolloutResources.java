@@ -1,16 +1,14 @@
 package io.scrimplb.app.routing.api;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.api.Decision;
 import io.scrimplb.app.core.api.ReplicatedReply;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.app.routing.rollout.service.RolloutService;
-import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -25,7 +23,6 @@ public final class RolloutResources {
     private static final int WAIT_SECONDS = 10;
 
     private final RolloutService rollouts;
-    private final JsonTrees json = new JsonTrees();
 
     private RolloutResources(RolloutService rollouts) {
         this.rollouts = rollouts;
@@ -72,13 +69,12 @@ public final class RolloutResources {
         }
     }
 
-    private Reply reply(RolloutService.Decided decided) throws IOException {
-        ObjectNode answer = json.createObjectNode();
-        answer.put("message", decided.replication().map(Replication::message).orElse("valid; nothing was changed"));
-        ArrayNode effects = answer.putArray("effects");
-        decided.changes().forEach(change -> effects.add(change.sentence()));
+    private static Reply reply(RolloutService.Decided decided) {
+        Decision answer = new Decision(
+                decided.replication().map(Replication::message).orElse("valid; nothing was changed"),
+                decided.changes().stream().map(change -> change.sentence()).toList());
         return decided.replication().isPresent()
                 ? ReplicatedReply.of(decided.replication().get(), answer)
-                : Reply.json(200, json.writeValueAsBytes(answer));
+                : Reply.json(200, answer);
     }
 }

@@ -1,0 +1,10 @@
+package io.scrimplb.app.core.api;
+
+import java.util.List;
+
+/**
+ * The part of a response that tells an operator what a decision has done, or would do in a dry run.
+ *
+ * @param effects one line for each consequence, such as that an application has no endpoint left
+ */
+public record Decision(String message, List<String> effects) {}

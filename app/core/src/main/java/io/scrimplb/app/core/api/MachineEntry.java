@@ -1,0 +1,56 @@
+package io.scrimplb.app.core.api;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.scrimplb.membership.wire.ClaimsJson;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A machine of the cluster, as {@code /api/v1/machines} and {@code scrimp members} show it.
+ *
+ * @param id the credential by which it is revoked; empty if that is not known
+ * @param state {@link #UP}, {@link #OLD_SECRET} or {@link #AWAY}
+ * @param service whether an operator has taken it out of service
+ * @param lastSeen when it left the cluster, if it is away
+ */
+public record MachineEntry(
+        String name,
+        String role,
+        String id,
+        String joinedBy,
+        String state,
+        Optional<String> address,
+        ClaimsJson.Texts limits,
+        boolean tenant,
+        String host,
+        boolean self,
+        String service,
+        @JsonUnwrapped Optional<Activity> activity,
+        Optional<Instant> lastSeen) {
+    public static final String UP = "up";
+    /** The machine is connected, but has not yet got the present cluster secret. */
+    public static final String OLD_SECRET = "old-secret";
+
+    public static final String AWAY = "away";
+
+    /** The response to {@code GET /api/v1/machines}. */
+    public record Listing(List<MachineEntry> machines) {}
+
+    /**
+     * What a connected machine is doing.
+     *
+     * @param applications the first few names
+     * @param path how requests reach it: {@code tunnel}, {@code local} or {@code direct}
+     * @param cpu used share, from 0 to 1, as is {@code memory}
+     */
+    public record Activity(
+            String member,
+            int applicationCount,
+            List<String> applications,
+            Optional<String> path,
+            Optional<String> version,
+            Optional<Double> cpu,
+            Optional<Double> memory,
+            int inFlight) {}
+}
