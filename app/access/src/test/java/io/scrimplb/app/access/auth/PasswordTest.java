@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.core.config.ApplicationDefaults;
-import io.scrimplb.app.core.config.EffectiveConfig;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
@@ -332,11 +331,10 @@ final class PasswordTest {
                         + ", 'logins': [{'name': 'id', 'domains': 'a.test',"
                         + " 'oidc': {'issuer': 'https://id.test', 'client-id': 'lb', 'client-secret': 'hunter2'}}]");
 
-        assertThat(EffectiveConfig.of(config, SharedConfig.EMPTY) + " "
-                        + config.config().loadBalancer())
+        assertThat(config.valuesWith(SharedConfig.EMPTY) + " " + config.config().loadBalancer())
                 .contains("client-secret")
                 .doesNotContain(HASH.substring(7), "hunter2");
-        assertThat(EffectiveConfig.of(config, SharedConfig.EMPTY).toString())
+        assertThat(config.valuesWith(SharedConfig.EMPTY).toString())
                 .contains("unless")
                 .doesNotContain("sesame");
     }

@@ -4,8 +4,10 @@ import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.Role;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -37,6 +39,28 @@ public record LoadedConfig(
         values = List.copyOf(values);
         warnings = List.copyOf(warnings);
         skipped = List.copyOf(skipped);
+    }
+
+    /** Returns the {@link #values} of a load balancer with the defaults of the shared configuration applied. Documents of single applications are not included. */
+    public List<EffectiveValue> valuesWith(SharedConfig shared) {
+        String section = ScrimpSchema.LOAD_BALANCER_CONFIG.name();
+        List<String> keys = SettingsSchema.DEFAULTS.stream()
+                .map(key -> Values.join(section, key.name()))
+                .toList();
+        List<EffectiveValue> merged = new ArrayList<>();
+        boolean replaced = false;
+        for (EffectiveValue value : values) {
+            if (keys.stream().noneMatch(key -> EffectiveValue.isWithin(value.path(), key))) {
+                merged.add(value);
+            } else if (!replaced) {
+                replaced = true;
+                config.loadBalancer().defaults().with(shared).commonValues().stream()
+                        .map(common ->
+                                new EffectiveValue(Values.join(section, common.path()), common.text(), common.origin()))
+                        .forEach(merged::add);
+            }
+        }
+        return merged;
     }
 
     /** Whether a key at the top has a value from the file, the environment or a flag. */

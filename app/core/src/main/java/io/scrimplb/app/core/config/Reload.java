@@ -1,6 +1,7 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.membership.Role;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -102,11 +103,11 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
     /** The key to name for a value; empty if a reload applies it, or if the role ignores it. */
     private static Optional<String> fixedKey(String path, Role role, List<String> fixed) {
         if (!path.startsWith(BALANCER)) {
-            return EffectiveConfig.isWithin(path, APPLICATIONS) ? Optional.empty() : Optional.of(path);
+            return EffectiveValue.isWithin(path, APPLICATIONS) ? Optional.empty() : Optional.of(path);
         }
         return fixed.stream()
                 .map(key -> BALANCER + key)
-                .filter(key -> role == Role.LOAD_BALANCER && EffectiveConfig.isWithin(path, key))
+                .filter(key -> role == Role.LOAD_BALANCER && EffectiveValue.isWithin(path, key))
                 .findFirst();
     }
 }

@@ -15,6 +15,14 @@ public record EffectiveValue(String path, String text, ValueOrigin origin, int f
         this(path, text, origin, 0);
     }
 
+    /** Whether the full name {@code path} is that of {@code key}, or of a value inside it. */
+    public static boolean isWithin(String path, String key) {
+        return path.startsWith(key)
+                && (path.length() == key.length()
+                        || path.charAt(key.length()) == '.'
+                        || path.charAt(key.length()) == '[');
+    }
+
     /** {@code path = text  # origin}. */
     @Override
     public String toString() {

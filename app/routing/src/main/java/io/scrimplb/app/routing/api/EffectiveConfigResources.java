@@ -6,7 +6,6 @@ import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.config.EffectiveConfig;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.model.application.EndpointOverride;
@@ -54,7 +53,7 @@ public final class EffectiveConfigResources {
     }
 
     private Reply loadBalancer() throws IOException {
-        return json(EffectiveConfig.of(loaded.get(), shared.get()));
+        return json(loaded.get().valuesWith(shared.get()));
     }
 
     private Reply application(AdminRequest request) throws IOException {
