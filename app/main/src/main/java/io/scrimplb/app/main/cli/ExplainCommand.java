@@ -16,7 +16,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParameterException;
 
 /** {@code scrimp explain}. */
@@ -32,13 +31,8 @@ record ExplainCommand(CommandContext context) {
                 "",
                 "Exit code 0 means that an application gets the request, 1 that it does not.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        PositionalParamSpec url = PositionalParamSpec.builder()
-                .paramLabel("URL")
-                .type(String.class)
-                .arity("1")
-                .description("http://, https://, tcp:// or udp://. Without it, http:// is meant")
-                .build();
-        spec.addPositional(url);
+        Supplier<Optional<String>> url = CommandSpecs.argument(
+                spec, "URL", true, "http://, https://, tcp:// or udp://. Without it, http:// is meant");
         Supplier<Optional<String>> method = CommandSpecs.option(spec, "METHOD", "Default: GET", "-X", "--method");
         OptionSpec headers = OptionSpec.builder("-H", "--header")
                 .paramLabel("'NAME: VALUE'")
@@ -51,7 +45,7 @@ record ExplainCommand(CommandContext context) {
                 CommandSpecs.option(spec, "ADDRESS", "IP address of the client. Default: 127.0.0.1", "--client");
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints the answer of the admin API", "--json");
         return CommandSpecs.runs(spec, () -> {
-            String asked = url.getValue();
+            String asked = url.get().orElseThrow();
             List<String> lines = CommandSpecs.<List<String>>value(headers).orElse(List.of());
             try {
                 HypotheticalRequest.of(asked, method.get().orElse("GET"), lines, InetAddress.getLoopbackAddress());

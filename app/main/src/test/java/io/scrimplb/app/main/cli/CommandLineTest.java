@@ -149,6 +149,12 @@ class CommandLineTest {
     }
 
     @Test
+    void explainWithoutAUrlIsAUsageError() {
+        assertThat(run("explain")).isEqualTo(2);
+        assertThat(err.toString()).contains("URL", "try 'scrimp explain --help'");
+    }
+
+    @Test
     void aMissingCommandIsAUsageErrorThatSaysWhereToBegin() {
         assertThat(run()).isEqualTo(2);
         assertThat(err.toString().lines())
