@@ -35,7 +35,7 @@ final class ApplicationJson {
 
     private static final int DEFAULT_WEIGHT = 100;
 
-    /** Announcements that were saved before endpoints had the field {@code closed} mark a closed endpoint only by this prefix of its name. */
+    /** An endpoint whose name begins with this is always closed, because older saved announcements lack the field {@code closed}. */
     private static final String SAVED_CLOSED_PREFIX = "[closed]";
 
     /** Thrown for an invalid application. That application is skipped, and the rest of the announcement is used. */
@@ -66,7 +66,6 @@ final class ApplicationJson {
             object.put("weight", DEFAULT_WEIGHT);
         }
         if (object.path("endpoint") instanceof ObjectNode endpoint
-                && !endpoint.has("closed")
                 && endpoint.path("name").asText().startsWith(SAVED_CLOSED_PREFIX)) {
             endpoint.put("closed", true);
         }

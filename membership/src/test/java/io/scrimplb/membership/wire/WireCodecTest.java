@@ -187,6 +187,15 @@ class WireCodecTest {
     }
 
     @Test
+    void savingOrRelayingDoesNotChangeWhetherADefinitionIsClosed() {
+        DecodedMessage decoded = decode(announcement("""
+                {"name":"admin","application-port":80,"protocol":"http","endpoint":{"name":"[closed]3","closed":false}}"""));
+
+        byte[] again = codec.encode(((DecodedMessage.Understood) decoded).message());
+        assertThat(codec.decode(again, 0, again.length)).isEqualTo(decoded);
+    }
+
+    @Test
     void settingsBeyondTheirLimitAreLeftOut() {
         String piece = "\"" + "x".repeat(WireLimits.STRING_CHARS) + "\",";
         anApplicationWithABadOptionIsLeftOutAndTheOthersStay("\"settings\":[" + piece.repeat(4) + "\"x\"]");
