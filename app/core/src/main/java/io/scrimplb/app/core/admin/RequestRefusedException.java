@@ -2,14 +2,16 @@ package io.scrimplb.app.core.admin;
 
 import java.io.IOException;
 
-/** Ends a request with an error response. The handler of a {@link Resource} may throw it. Has no stack trace, because clients can cause it at will. */
+/**
+ * Ends a request with an error response. A {@link Resource.Handler} may throw it, but a {@link Resource.LateHandler} has to return the
+ * response instead. It has no stack trace, because clients can cause it at will.
+ */
 public final class RequestRefusedException extends IOException {
     private static final long serialVersionUID = 1;
 
     private final transient Reply reply;
 
     RequestRefusedException(Reply reply) {
-
         this.reply = reply;
     }
 

@@ -61,7 +61,6 @@ record ExplainCommand(CommandContext context) {
     }
 
     private int explain(ProcessApi process, String target, boolean json) {
-
         JsonNode explanation = process.find(target)
                 .orElseThrow(() -> new CommandFailure(
                         process.address() + " is no load balancer of this version; run this where one runs, or name its"

@@ -26,7 +26,6 @@ record HealthcheckCommand(CommandContext context) {
     }
 
     private int check(ProcessSearch search) {
-
         List<Answer> answers =
                 search.ofFirstRole().stream().map(HealthcheckCommand::ask).toList();
         if (answers.isEmpty()) {

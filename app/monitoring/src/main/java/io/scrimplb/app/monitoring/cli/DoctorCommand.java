@@ -50,7 +50,6 @@ public record DoctorCommand(CommandContext context) {
     }
 
     private int examine(LoadedConfig loaded) {
-
         ProcessSearch search = ProcessSearch.of(loaded);
         Map<String, List<Diagnosis>> findings = new LinkedHashMap<>();
         // Both roles may run on one machine.

@@ -33,7 +33,6 @@ public record TopCommand(CommandContext context) {
     }
 
     private int show(StatusReader reader) throws InterruptedException {
-
         TopTable table = new TopTable();
         if (reader.ofBackend()) {
             throw new CommandFailure(
