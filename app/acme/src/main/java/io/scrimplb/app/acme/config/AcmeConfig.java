@@ -23,7 +23,6 @@ import java.util.Optional;
 public record AcmeConfig(
         Optional<String> email,
         Optional<URI> directory,
-
         Optional<Path> authorityRoots,
         Optional<ChallengeDns.Settings> dns,
         Optional<Path> dnsHook,

@@ -9,7 +9,9 @@ import io.scrimplb.app.core.config.DnsProvider;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Loading;
+import io.scrimplb.app.core.config.Reload;
 import io.scrimplb.app.core.config.TlsConfig;
+import io.scrimplb.membership.Role;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,6 +59,16 @@ class AcmeConfigTest {
 
         assertThat(AcmeConfig.of(without)).isEqualTo(AcmeConfig.of(config("")));
         assertThat(without.tls().on()).isFalse();
+    }
+
+    @Test
+    void aReloadSaysThatAChangeNeedsARestart() throws Exception {
+        LoadedConfig started = LOADING.text(directory, "lb.json", "{}").load();
+        Files.writeString(directory.resolve("lb.json"), json("\"check\": false", ""));
+
+        Reload reload = Reload.run(started, Role.LOAD_BALANCER, fresh -> {});
+
+        assertThat(reload.needRestart()).containsExactly("load-balancer-config.acme");
     }
 
     @Test

@@ -15,7 +15,10 @@ import java.util.Optional;
  * Implementations have no state.
  */
 public interface ConfigSection {
-    /** Where a section is listed among the common keys. Sections at the same place are listed and checked in the order of their modules. */
+    /**
+     * Where a section is listed among the common keys. Sections at the same place are listed and checked in the order of their modules.
+     * Warnings are reported in the order of these constants.
+     */
     enum Place {
         /** At the end of {@code load-balancer-config}. */
         LOAD_BALANCER,
@@ -43,8 +46,8 @@ public interface ConfigSection {
     }
 
     /**
-     * The key of the section. Its type is usually an object, whose values the other methods get. If it is a list, they get the values of the
-     * object that contains the list.
+     * The key of the section. Its type is usually an object, and the other methods receive the values of that object. If its type is a list,
+     * they receive the values of the enclosing object instead.
      */
     Key<?> key();
 

@@ -39,7 +39,6 @@ public record LoadBalancerConfig(
         List<ApplicationDefinition> staticBackends,
         Limits limits,
         Timeouts timeouts,
-
         List<Record> sections) {
     public LoadBalancerConfig {
         allowedListenPorts = List.copyOf(allowedListenPorts);
@@ -47,7 +46,6 @@ public record LoadBalancerConfig(
         trustedProxies = List.copyOf(trustedProxies);
         identityProxies = List.copyOf(identityProxies);
         staticBackends = List.copyOf(staticBackends);
-
         sections = List.copyOf(sections);
     }
 

@@ -207,7 +207,6 @@ final class LoadBalancerSchema {
 
     static LoadBalancerConfig toConfig(Values root, List<Record> sections) {
         Values values = root.need(ScrimpSchema.LOAD_BALANCER_CONFIG);
-
         List<AddressRange> identityProxies = networks(values, IDENTITY_PROXIES);
         return new LoadBalancerConfig(
                 values.need(PUSH_PERIOD),

@@ -43,7 +43,6 @@ public record Overrides(
     private static final ValueOrigin JOIN = new ValueOrigin.Flag("--join");
     private static final ValueOrigin APP = new ValueOrigin.Flag("--app");
     private static final ValueOrigin ADMIN = new ValueOrigin.Flag("--admin-address");
-
     private static final ValueOrigin TUNNEL = new ValueOrigin.Flag("--tunnel");
 
     public Overrides {

@@ -31,7 +31,7 @@ final class LocatingTest {
     void aCommandFindsItsProcessDespiteMistakesInOtherKeys() throws Exception {
         LoadedConfig located = locate("""
                 cluster-secret: ${ONLY_THE_SERVICE_HAS_IT}
-                load-balancer-config: {state-dir: /srv/state, acme: {check: false}, limts: 1}
+                load-balancer-config: {state-dir: /srv/state, tls-key-location: /srv/key.pem, limts: 1}
                 """);
         assertThat(located.config().loadBalancer().tls().statePath()).isEqualTo(Path.of("/srv/state"));
     }

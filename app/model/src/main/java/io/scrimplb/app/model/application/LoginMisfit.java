@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Why an {@code auth} cannot use the login that it names, so that clients get 503. The registry reports it for the applications that run,
- * and the checks of a file or a document say it beforehand.
+ * The reason why an {@code auth} filter cannot use the login that it names, so that clients get 503. The registry reports it for running
+ * applications, and the checks of a file or a document warn about it in advance.
  */
 public record LoginMisfit(String fault, String remedy) {
 
