@@ -318,7 +318,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
                     && after.applications().size() > before.applications().size()) {
                 throw new StoreException(StoreException.Kind.LIMIT, refusal.get());
             }
-            return new DocumentPreview(loaded.config().loadBalancer(), control).of(before, after);
+            return new DocumentPreview(loaded.config().loadBalancer(), startedTls, control).of(before, after);
         }
     }
 

@@ -24,8 +24,12 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Tells what a change of the documents would do. One that can move a route or a filter is tried on a copy of the registry. Blocks. */
-record DocumentPreview(LoadBalancerConfig file, ControlLoop control) {
+/**
+ * Tells what a change of the documents would do. One that can move a route or a filter is tried on a copy of the registry. Blocks.
+ *
+ * @param startedTls the settings at the start, because a reload does not change how certificates are ordered
+ */
+record DocumentPreview(LoadBalancerConfig file, TlsConfig startedTls, ControlLoop control) {
     /** Only a load balancer that stops takes so long for the copy. */
     private static final long WAIT_SECONDS = 15;
 
@@ -118,7 +122,7 @@ record DocumentPreview(LoadBalancerConfig file, ControlLoop control) {
         if (old.acmeEmail().equals(next.acmeEmail())) {
             return Effects.NONE;
         }
-        TlsConfig.Ordering ordering = file.tls().with(next).ordering();
+        TlsConfig.Ordering ordering = startedTls.with(next).ordering();
         if (ordering.email().isEmpty()) {
             return new Effects(List.of("certificates are no longer ordered or renewed"), List.of(), false);
         }

@@ -7,12 +7,19 @@ import io.scrimplb.app.core.certificates.CertificateFileWatcher;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.ConfigSchema;
+import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.core.config.RoutingHints;
+import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.control.ControlOutput;
 import io.scrimplb.app.routing.local.LocalApplications;
@@ -51,6 +58,24 @@ final class ActiveConfigTest {
             {"load-balancer-config": {"queue-size": %s, "static-backends": [
               {"name": "legacy", "addresses": ["10.0.0.7:1"], "domains": ["old.test"]}]}}""";
 
+    /** Stands in for the module that orders certificates, on which this module does not depend. */
+    private static final class AuthoritySection implements ConfigSection {
+        private static final Key<String> HOST = Key.of("host", ScalarTypes.TEXT, "The host of the authority.");
+        private static final Key<Values> AUTHORITY = Key.of("authority", ObjectType.optional(HOST), "The authority.");
+
+        private record Authority(Optional<TlsConfig.Ordering> certificateOrdering) implements RoutingHints {}
+
+        @Override
+        public Key<Values> key() {
+            return AUTHORITY;
+        }
+
+        @Override
+        public Record toConfig(Values section, Values root) {
+            return new Authority(Optional.of(new TlsConfig.Ordering(Optional.empty(), section.find(HOST))));
+        }
+    }
+
     @TempDir
     private Path directory;
 
@@ -81,7 +106,7 @@ final class ActiveConfigTest {
                 ControlLoop.Timing.defaults(),
                 Clock.systemUTC());
         config = new ActiveConfig(
-                new ConfigLoader(new ConfigSchema(List.of()), Map.of(), List.of())
+                new ConfigLoader(new ConfigSchema(List.of(new AuthoritySection())), Map.of(), List.of())
                         .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE)),
                 new ListenDefaults(InetAddress.getLoopbackAddress(), 8080, 8443),
                 control,
@@ -132,6 +157,18 @@ final class ActiveConfigTest {
 
         config.use(Configuration.EMPTY);
         awaitPorts(1);
+    }
+
+    @Test
+    void aPreviewNamesTheAuthorityThatIsInForceUntilTheRestart() throws Exception {
+        Files.writeString(file, "{\"load-balancer-config\": {\"authority\": {\"host\": \"ca.test\"}}}");
+        assertThat(config.reload(fresh -> {}).needRestart()).containsExactly("load-balancer-config.authority");
+
+        Configuration ordering =
+                with(Configuration.EMPTY, "defaults/acme", "{'email':'me@example.com','agree-to-terms':true}");
+
+        assertThat(config.effects(Configuration.EMPTY, ordering).toString())
+                .contains("certificates are ordered for me@example.com at Let's Encrypt");
     }
 
     @Test
