@@ -87,6 +87,15 @@ final class ConfigBindingTest {
     }
 
     @Test
+    void everySectionIsInAPackageThatThisTestSearches() {
+        assertThat(ScrimpModules.ALL.stream().flatMap(module -> module.sections().stream()))
+                .isNotEmpty()
+                .allSatisfy(section -> assertThat(section.getClass().getName())
+                        .as("a section must be in a package named config, or its record is not compared with its keys")
+                        .contains(".config."));
+    }
+
+    @Test
     void everyBoundRecordFitsAnObjectOfTheConfiguration() {
         assertThat(BOUND_RECORDS).contains(LoadBalancerConfig.Limits.class, TlsConfig.Certificate.class);
         assertThat(BOUND_RECORDS).allSatisfy(record -> {
