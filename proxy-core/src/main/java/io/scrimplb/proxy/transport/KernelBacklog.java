@@ -183,7 +183,10 @@ final class KernelBacklog {
         boolean measurable = KernelSocket.isAvailable(endpoint);
         boolean stalled = measurable ? add(endpoint, queues, nowNanos) : connectionStalls;
         long behind = 0;
-        if (!endpoint.config().isAutoRead() && (!measurable || queues.receiveBytes() >= FULL_QUEUE_BYTES)) {
+        boolean mayHaveMore = endpoint instanceof UnreadInput.Source tunnel
+                ? tunnel.mayBlockSender()
+                : !measurable || queues.receiveBytes() >= FULL_QUEUE_BYTES;
+        if (!endpoint.config().isAutoRead() && mayHaveMore) {
             behind = heldByApplication(endpoint, queues.receiveBytes());
             waitingResponses++;
             applicationBytes += behind;

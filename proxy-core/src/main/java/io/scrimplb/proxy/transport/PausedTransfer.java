@@ -68,10 +68,12 @@ public final class PausedTransfer {
     }
 
     private void countWhenPiledUp(Sweepable connection, Channel endpoint, long maxBytes, long checkMillis) {
-        long unreadBytes = endpoint instanceof UnreadInput.Source tunnel
-                ? tunnel.unreadBytes()
-                : KernelSocket.queues(endpoint).receiveBytes();
-        if (ReceiveWindow.lastReadBytes(endpoint) + unreadBytes >= KernelBacklog.FULL_QUEUE_BYTES) {
+        boolean piledUp = endpoint instanceof UnreadInput.Source tunnel
+                ? tunnel.mayBlockSender()
+                : ReceiveWindow.lastReadBytes(endpoint)
+                                + KernelSocket.queues(endpoint).receiveBytes()
+                        >= KernelBacklog.FULL_QUEUE_BYTES;
+        if (piledUp) {
             nextCheck = null;
             count(connection, maxBytes);
         } else {

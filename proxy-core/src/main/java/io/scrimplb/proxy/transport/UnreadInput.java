@@ -30,8 +30,8 @@ public final class UnreadInput {
         /** Does for this channel what {@link UnreadInput#isAbsent} does for a socket. */
         boolean hasNoUnreadInput();
 
-        /** The number of bytes that have arrived and have not been read. */
-        long unreadBytes();
+        /** Whether so much is unread that the sender may be waiting with more. */
+        boolean mayBlockSender();
     }
 
     UnreadInput() {}

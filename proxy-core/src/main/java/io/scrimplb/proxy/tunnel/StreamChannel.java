@@ -95,9 +95,10 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
         return true;
     }
 
+    /** Up to three quarters of a window can have been read before the sender hears of it. */
     @Override
-    public long unreadBytes() {
-        return unread.bytes();
+    public boolean mayBlockSender() {
+        return unread.bytes() >= StreamWindow.FIRST_BYTES / 4;
     }
 
     /** Sets the check that a backend makes before it confirms a reuse. */

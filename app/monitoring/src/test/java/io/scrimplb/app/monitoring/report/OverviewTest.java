@@ -102,7 +102,7 @@ final class OverviewTest {
                 .findFirst()
                 .orElseThrow()
                 .handler()
-                .answer(new AdminRequest(
+                .answerLater(new AdminRequest(
                         "GET",
                         path,
                         Map.of(),
@@ -111,7 +111,8 @@ final class OverviewTest {
                         new byte[0],
                         InetAddress.getLoopbackAddress(),
                         new Caller("anna", role, Claims.UNLIMITED),
-                        headers));
+                        headers))
+                .join();
     }
 
     private JsonNode read(String name, Access role, String... parameters) throws IOException {
