@@ -125,7 +125,10 @@ public record Application(
         return endpoint == null ? null : endpoint.host();
     }
 
-    /** Returns a copy whose endpoint is reached at another IP address, from any network. */
+    /**
+     * Returns a copy whose endpoint has the given IP address. The endpoint's {@linkplain NamedEndpoint#network network} is dropped, because it
+     * described only the former address.
+     */
     public Application withHost(String host) {
         return at(applicationPort, endpoint == null ? NamedEndpoint.of(endpointName(), host) : endpoint.at(host, null));
     }

@@ -10,6 +10,7 @@ import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
@@ -19,6 +20,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -60,12 +63,25 @@ record AnnouncementJson(
     }
 
     /**
-     * Checks the announcement and leaves out the invalid applications.
+     * Decodes an announcement that a member has sent itself. The parameters are those of {@link NamedEndpoint#receivedAt}.
      *
-     * @param relay what another load balancer has added; null if the member itself sent the announcement
      * @throws IllegalArgumentException if the message as a whole is malformed
      */
-    DecodedMessage decode(@Nullable Relay relay) {
+    DecodedMessage decodeDirect(long sentMillis, long receivedMillis) {
+        return decode(endpoint -> endpoint.receivedAt(sentMillis, receivedMillis), WireMessage.Announce::new);
+    }
+
+    /**
+     * Decodes an announcement that a load balancer has relayed or saved.
+     *
+     * @throws IllegalArgumentException if the message as a whole is malformed
+     */
+    DecodedMessage decodeRelayed(Relay relay) {
+        return decode(UnaryOperator.identity(), relay::toMessage);
+    }
+
+    /** Checks the announcement and leaves out the invalid applications. */
+    private DecodedMessage decode(UnaryOperator<NamedEndpoint> dating, Function<Announcement, WireMessage> wrapping) {
         WireLimits.require(revision >= 0, "revision is not a valid revision");
         WireLimits.require(
                 advertiseAddress == null || ApplicationRules.isAddress(advertiseAddress),
@@ -75,11 +91,13 @@ record AnnouncementJson(
                 "it has " + applications.size() + " applications, more than " + WireLimits.APPLICATIONS);
         List<String> problems = new ArrayList<>();
         List<Application> valid = validApplications(problems);
+        valid.replaceAll(application -> application.endpoint() == null
+                ? application
+                : application.at(application.applicationPort(), dating.apply(application.endpoint())));
         int refused = applications.size() - valid.size();
         Announcement announcement = new Announcement(
                 revision, advertiseAddress, valid, leaving, tunnelMode(), complete && refused == 0, program);
-        WireMessage message = relay == null ? new WireMessage.Announce(announcement) : relay.toMessage(announcement);
-        return new DecodedMessage.Understood(message, refused, problems);
+        return new DecodedMessage.Understood(wrapping.apply(announcement), refused, problems);
     }
 
     private List<Application> validApplications(List<String> problems) {

@@ -14,6 +14,7 @@ import io.scrimplb.seed.io.JsonErrorText;
 import io.scrimplb.seed.io.JsonLimits;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
+import java.time.Clock;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -28,6 +29,9 @@ public final class WireCodec {
 
     private static final JsonBinding BINDING = ApplicationJson.BINDING;
 
+    /** The field of an announcement that holds the sender's clock, in ms since 1970. It tells the receiver how old containers are. */
+    private static final String SENT_AT = "sent-at";
+
     private final JsonTrees mapper = new JsonTrees(JsonLimits.tokens(JsonLimits.MESSAGE_TOKENS)
             .maxDocumentLength(WireLimits.MESSAGE_BYTES)
             .maxNestingDepth(WireLimits.DEPTH)
@@ -35,6 +39,18 @@ public final class WireCodec {
             .maxNameLength(WireLimits.FIELD_NAME_CHARS)
             .maxNumberLength(WireLimits.NUMBER_CHARS)
             .build());
+
+    private final Clock clock;
+
+    /** Creates a codec that uses the clock of this machine. */
+    public WireCodec() {
+        this(Clock.systemUTC());
+    }
+
+    /** Creates a codec that dates announcements with the given clock. */
+    public WireCodec(Clock clock) {
+        this.clock = clock;
+    }
 
     /** Encodes a message. Does not check {@link WireLimits#MESSAGE_BYTES}; see {@link #fitting}. */
     public byte[] encode(WireMessage message) {
@@ -47,6 +63,9 @@ public final class WireCodec {
         json.put("v", VERSION);
         if (message instanceof WireMessage.Announce announce) {
             json.put("type", "announcement").setAll(BINDING.toTree(AnnouncementJson.of(announce.announcement())));
+            if (announce.announcement().applications().stream().anyMatch(Application::isContainer)) {
+                json.put(SENT_AT, clock.millis());
+            }
         } else if (message instanceof WireMessage.RelayedAnnouncement relayed) {
             json.put("type", "knowledge").setAll(BINDING.toTree(AnnouncementJson.of(relayed.announcement())));
             json.setAll(BINDING.toTree(AnnouncementJson.Relay.of(relayed)));
@@ -143,12 +162,13 @@ public final class WireCodec {
      * Decodes a message by its type. The types are listed explicitly, so that a sender cannot select a record whose
      * limits are not checked.
      */
-    private static DecodedMessage decode(String type, JsonNode json) {
+    private DecodedMessage decode(String type, JsonNode json) {
         return switch (type) {
             case "announcement" ->
-                BINDING.fromTree(json, AnnouncementJson.class).decode(null);
+                BINDING.fromTree(json, AnnouncementJson.class)
+                        .decodeDirect(json.path(SENT_AT).asLong(), clock.millis());
             case "knowledge" ->
-                BINDING.fromTree(json, AnnouncementJson.class).decode(AnnouncementJson.Relay.read(json));
+                BINDING.fromTree(json, AnnouncementJson.class).decodeRelayed(AnnouncementJson.Relay.read(json));
             case "query" -> DecodedMessage.of(BINDING.fromTree(json, WireMessage.Query.class));
             case "unchanged" -> DecodedMessage.of(BINDING.fromTree(json, WireMessage.Unchanged.class));
             case "note" -> DecodedMessage.of(BINDING.fromTree(json, Note.class).toMessage());

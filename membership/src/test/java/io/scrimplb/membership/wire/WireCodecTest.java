@@ -24,6 +24,9 @@ import io.scrimplb.seed.io.IpLiteral;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +43,26 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WireCodecTest {
     private static final String ID = "0b6f7c9e-2c4d-4e57-9d77-111111111111";
     private final WireCodec codec = new WireCodec();
+
+    private static WireCodec codecAt(long seconds) {
+        return new WireCodec(Clock.fixed(Instant.ofEpochSecond(seconds), ZoneOffset.UTC));
+    }
+
+    /** A negative age means that the backend's clock was set back after the container had been created. */
+    @ParameterizedTest(name = "a container that is {0} s old")
+    @CsvSource({"0, 90000", "600, 89400", "601, 0", "-1, 0"})
+    void aNewContainerIsDatedByTheReceiversClock(long ageSeconds, long observedSeconds) {
+        NamedEndpoint claimed = new NamedEndpoint("web-1", null, null, 5_000_000, 123, false);
+        Announcement announcement =
+                new Announcement(1, null, List.of(Application.named("web").at(80, claimed)));
+        byte[] sent = codecAt(5_000 + ageSeconds).encode(new WireMessage.Announce(announcement));
+
+        var received = (DecodedMessage.Understood) codecAt(90_000).decode(sent, 0, sent.length);
+
+        assertThat(((WireMessage.Announce) received.message()).announcement().applications())
+                .extracting(Application::endpoint)
+                .containsExactly(new NamedEndpoint("web-1", null, null, 5_000_000, observedSeconds * 1000, false));
+    }
 
     static List<WireMessage> messages() {
         Application full = Application.named("blog")
@@ -72,7 +95,9 @@ class WireCodecTest {
                         null,
                         List.of(
                                 full,
-                                full.at(80, new NamedEndpoint("web-1", "172.17.0.2", range("172.17.0.0/16"), 7, false)),
+                                full.at(
+                                        80,
+                                        new NamedEndpoint("web-1", "172.17.0.2", range("172.17.0.0/16"), 7, 0, false)),
                                 full.closed(0),
                                 full.at(
                                         Application.NO_PORT,

@@ -1,5 +1,8 @@
 package io.scrimplb.app.routing.registry;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -11,15 +14,22 @@ import java.util.stream.Stream;
  * <p>The labels of a container cannot change, so its definition is as old as the container, however often it is stopped and started. A
  * container that was created earlier and has other filters is therefore never a new definition, even if the load balancer has not seen it
  * before. This also holds for a container on another machine, which could otherwise serve without protection as soon as the protected
- * machine fails. If the clocks of the machines differ, a new container can be mistaken for an older one, and the status then says how to let
- * it in. Immutable.
+ * machine fails.
  *
- * @param createdMillis when that container was created, in ms since 1970
+ * <p>The clocks of two machines may differ, so a new container can have an earlier creation time than an old one elsewhere. A container is
+ * therefore also accepted if it was new when it was announced, and is the later one by the clock of the load balancer. Immutable.
+ *
+ * @param createdMillis when that container was created, in ms since 1970 by the clock of its machine
+ * @param observedMillis the same by the clock of a load balancer; 0 if no container with those filters was announced while it was new
  * @param filters the {@link Offer.Container#filtersHash} of each spelling of those filters that has been seen
  * @param decidedAt the {@link io.scrimplb.app.routing.rollout.RolloutState#decidedAt} when it was recorded. A person's later decision for the
  *     version of an older container lets that container in
  */
-public record ContainerProtection(long createdMillis, List<String> filters, long decidedAt) {
+public record ContainerProtection(
+        long createdMillis, @JsonInclude(NON_DEFAULT) long observedMillis, List<String> filters, long decidedAt) {
+    /** An observed time is too late by as long as the announcement was on its way, so smaller differences prove nothing. */
+    private static final long MAX_DELAY_MILLIS = 10_000;
+
     /** Filters count as the same if they differ only in logging, for example. Further spellings are treated as other filters. */
     private static final int MAX_SPELLINGS = 4;
 
@@ -34,6 +44,10 @@ public record ContainerProtection(long createdMillis, List<String> filters, long
                         .mapToLong(Offer.Container::createdMillis)
                         .max()
                         .orElseThrow(),
+                containers.stream()
+                        .mapToLong(Offer.Container::observedMillis)
+                        .max()
+                        .orElseThrow(),
                 containers.stream().map(Offer.Container::filtersHash).toList(),
                 decidedAt);
     }
@@ -43,6 +57,7 @@ public record ContainerProtection(long createdMillis, List<String> filters, long
         boolean sameFilters = !Collections.disjoint(filters, present.filters);
         return new ContainerProtection(
                 Math.max(createdMillis, present.createdMillis),
+                Math.max(observedMillis, present.observedMillis),
                 sameFilters
                         ? Stream.concat(present.filters.stream(), filters.stream())
                                 .toList()
@@ -53,11 +68,15 @@ public record ContainerProtection(long createdMillis, List<String> filters, long
     /** Chooses between the records of two load balancers. The decision comes first, because a roll-back leads to an older container. */
     static ContainerProtection later(ContainerProtection one, ContainerProtection other) {
         Comparator<ContainerProtection> order = Comparator.comparingLong(ContainerProtection::decidedAt)
-                .thenComparingLong(ContainerProtection::createdMillis);
+                .thenComparingLong(ContainerProtection::createdMillis)
+                .thenComparingLong(ContainerProtection::observedMillis);
         return order.compare(one, other) >= 0 ? one : other;
     }
 
     boolean keepsOut(Offer.Container container) {
-        return container.createdMillis() < createdMillis && !filters.contains(container.filtersHash());
+        boolean observedLater = container.observedMillis() > observedMillis + MAX_DELAY_MILLIS;
+        return container.createdMillis() < createdMillis
+                && !observedLater
+                && !filters.contains(container.filtersHash());
     }
 }

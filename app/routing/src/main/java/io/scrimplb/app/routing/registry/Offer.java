@@ -56,10 +56,11 @@ record Offer(
     /**
      * The container that a definition comes from; see {@link ContainerProtection}.
      *
-     * @param createdMillis in ms since 1970
+     * @param createdMillis as in {@link io.scrimplb.membership.NamedEndpoint}
+     * @param observedMillis as in {@link io.scrimplb.membership.NamedEndpoint}
      * @param filtersHash a hash of its own protective settings
      */
-    record Container(long createdMillis, String filtersHash) {}
+    record Container(long createdMillis, long observedMillis, String filtersHash) {}
 
     /** The offer itself, or one offer for each of its entries. */
     List<Offer> byEndpoint() {

@@ -221,6 +221,7 @@ final class OfferValidator {
         }
         return new Offer.Container(
                 endpoint.createdMillis(),
+                endpoint.observedMillis(),
                 Offer.hash(protective.stream().sorted().toList()));
     }
 

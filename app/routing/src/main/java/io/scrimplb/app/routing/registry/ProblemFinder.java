@@ -200,8 +200,7 @@ final class ProblemFinder {
             } else if (application.isKeptOut(offer) && application.isOlderContainer(offer)) {
                 why =
                         " is left out, because its container is older than the one that protects the application, and has other"
-                                + " filters: start the newer container, or create this one again (if it is not older, check the clocks of"
-                                + " the machines). "
+                                + " filters: start the newer container, or create this one again. "
                                 + wayIn(application, offer);
             } else if (application.isKeptOut(offer)) {
                 why = " is left out, because its filters differ from those that protect the application:"

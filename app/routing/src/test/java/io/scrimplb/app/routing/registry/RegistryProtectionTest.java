@@ -588,9 +588,41 @@ class RegistryProtectionTest {
         cluster.backend("two", container(null, null, 3001, 1));
 
         assertThat(ports()).isEmpty();
-        assertThat(cluster.problems()).anyMatch(line -> line.contains("clocks") && line.contains("scrimp remove"));
+        assertThat(cluster.problems()).anyMatch(line -> line.contains("is older") && line.contains("scrimp remove"));
         remove("lb", "admin");
         assertThat(ports()).containsExactly(3001);
+    }
+
+    /** A container that is announced as soon as it has been created, when the load balancer's clock shows {@code observed} seconds. */
+    private static Application newContainer(@Nullable String settings, int port, int created, int observed) {
+        Application container = container(settings, null, port, created);
+        return container.at(port, container.endpoint().receivedAt(created * 1000L, observed * 1000L));
+    }
+
+    @ParameterizedTest(name = "the first machine's clock at {0} s, the second one's at {1} s")
+    @CsvSource({"10000,2860", "17200,10060"})
+    void aServiceMovesWithOtherFiltersToAMachineWhoseClockIsBehind(int firstCreated, int secondCreated) {
+        cluster.backend("one", newContainer(ALLOW, 3000, firstCreated, 10_000))
+                .registry
+                .spec();
+        announce("one", Claims.UNLIMITED);
+
+        cluster.backend("two", newContainer(OTHER_ALLOW, 3001, secondCreated, 10_060));
+        assertThat(ports()).containsExactly(3001);
+
+        // Later announcements no longer call the container new.
+        cluster.announce("two", container(OTHER_ALLOW, null, 3001, secondCreated));
+        assertThat(ports()).containsExactly(3001);
+        assertThat(cluster.problems()).isEmpty();
+    }
+
+    @Test
+    void aDelayedAnnouncementDoesNotMakeAnOlderContainerTheNewerOne() {
+        cluster.backend("one", newContainer(ALLOW, 3000, 10_001, 10_001))
+                .registry
+                .spec();
+
+        assertThat(run(newContainer(null, 3001, 10_000, 10_009))).isEmpty();
     }
 
     @ParameterizedTest
