@@ -161,8 +161,10 @@ public final class FilterChain {
         }
         if (!knowsAllRewrites && ordered.stream().anyMatch(FilterChain::protectsPaths)) {
             throw new IllegalArgumentException(
-                    "the load balancers below this one rewrite more than " + ChildRewrites.MAX_PREFIXES
-                            + " prefixes, or very long ones; protect the paths next to the application, or split the application");
+                    "a load balancer below this one has not listed all of its rewrites, so single paths cannot be protected here."
+                            + " If it runs an older version, upgrade it. Otherwise it rewrites more than "
+                            + ChildRewrites.MAX_PREFIXES
+                            + " prefixes, or very long ones: protect the paths next to the application, or split the application");
         }
         checkSize(ordered, rewrites.size());
         List<RequestFilter> filters = new ArrayList<>(specs.size());
