@@ -95,7 +95,10 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
         return true;
     }
 
-    /** Up to three quarters of a window can have been read before the sender hears of it. */
+    /**
+     * The sender gets new credit only after three quarters of its window have been read. It may therefore be waiting as soon as the remaining
+     * quarter is unread.
+     */
     @Override
     public boolean mayBlockSender() {
         return unread.bytes() >= StreamWindow.FIRST_BYTES / 4;

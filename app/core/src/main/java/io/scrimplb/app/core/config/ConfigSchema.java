@@ -34,7 +34,7 @@ public final class ConfigSchema {
         keys.set(keys.indexOf(key), Key.of(key.name(), type, key.doc()));
     }
 
-    /** The sections in the object of a role. */
+    /** Returns the sections that belong in {@code load-balancer-config} or in {@code backend-config}, depending on the role. */
     List<ConfigSection> sections(Role role) {
         return sections.stream()
                 .filter(section -> section.place().role() == role)

@@ -20,13 +20,13 @@ public interface ConfigSection {
      * Warnings are reported in the order of these constants.
      */
     enum Place {
-        /** At the end of {@code load-balancer-config}. */
+        /** A section that is listed at the end of {@code load-balancer-config}. */
         LOAD_BALANCER,
-        /** In {@code backend-config}. */
+        /** A section that is listed in {@code backend-config}. */
         BACKEND,
-        /** In {@code load-balancer-config}, after the static backends. For sections that decide who may log in. */
+        /** A section that decides who may log in. It is listed in {@code load-balancer-config}, after {@code static-backends}. */
         LOGINS,
-        /** In {@code load-balancer-config}, after the certificate files. For sections that provide certificates. */
+        /** A section that provides certificates. It is listed in {@code load-balancer-config}, after the keys for certificate files. */
         CERTIFICATES;
 
         Role role() {
