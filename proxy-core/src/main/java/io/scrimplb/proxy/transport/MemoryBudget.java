@@ -38,10 +38,10 @@ public final class MemoryBudget {
     public static final long CLIENT_CEILING_BYTES = 2 * CLIENT_SHARE_BYTES;
 
     /** The smallest {@linkplain #maxPausedBytes maximum} of one client. It is enough for 64 downloads that share a slow line. */
-    private static final long MIN_PAUSED_BYTES = 2 * CLIENT_CEILING_BYTES;
+    private static final long MIN_PAUSED_BYTES = 88L << 20;
 
     /** With a larger budget, the maximum of one client is the kernel's limit divided by this number. */
-    private static final int PAUSED_DIVISOR = 8;
+    private static final int PAUSED_DIVISOR = 4;
 
     /** A peer that may bring many clients has the maximum of so many. */
     private static final int CLIENTS_OF_SHARED_PEER = 4;
@@ -67,7 +67,10 @@ public final class MemoryBudget {
 
     private final PenalizedClients refused = new PenalizedClients();
 
-    /** What the {@link PausedTransfer}s of each client hold, on all loops. A client without any has no entry. */
+    /**
+     * The estimated memory that the {@linkplain PausedTransfer paused transfers} of each client occupy, summed over all event loops. The key is
+     * the {@link ClientAddresses#clientKey}. Clients that have no paused transfer are not in the map.
+     */
     private final Map<Long, Long> pausedBytes = new ConcurrentHashMap<>();
 
     private final int loops;
@@ -187,7 +190,7 @@ public final class MemoryBudget {
         return ClientAddresses.mayBeShared(client) ? CLIENTS_OF_SHARED_PEER * bytes : bytes;
     }
 
-    /** What the {@link PausedTransfer}s of all clients are estimated to hold. */
+    /** Returns the estimated memory that the {@linkplain PausedTransfer paused transfers} of all clients occupy. */
     public long pausedBytes() {
         return pausedBytes.values().stream().mapToLong(Long::longValue).sum();
     }

@@ -19,8 +19,11 @@ import org.jspecify.annotations.Nullable;
  * <p>An instance belongs to one exchange or relay, and can be used again. It runs on the event loop.
  */
 public final class PausedTransfer {
-    /** What a long transfer is assumed to hold: 600 KB in the application's socket, and the rest in the two sockets of the proxy. */
-    private static final int FULL_BYTES = 768 * 1024;
+    /**
+     * The memory that a long transfer occupies in the worst case, which is an application on the same machine. As measured with {@code ss -m},
+     * its socket then holds up to 1.2 MB, and the two sockets of the proxy hold another 0.2 MB.
+     */
+    private static final int FULL_BYTES = 1408 * 1024;
 
     /** The buffers of a transfer that has been fast have grown; see {@link ReceiveWindow}. */
     private static final int WIDE_BYTES = 2 * FULL_BYTES;

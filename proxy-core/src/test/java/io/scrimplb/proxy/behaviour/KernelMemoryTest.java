@@ -502,7 +502,7 @@ class KernelMemoryTest {
                         .head("GET /" + LARGE + " HTTP/1.1", "Host: a.test");
         }
 
-        await().until(() -> budget().pausedBytes() == 768 * 1024);
+        await().until(() -> budget().pausedBytes() == 1408 * 1024);
     }
 
     @Test
@@ -581,7 +581,7 @@ class KernelMemoryTest {
 
         flood.countDown();
 
-        await().until(() -> budget().pausedBytes() == 768 * 1024);
+        await().until(() -> budget().pausedBytes() == 1408 * 1024);
     }
 
     /** The downloads have been fast, so their buffers have grown. */

@@ -35,7 +35,7 @@ final class PausedTransferTest {
     }
 
     @ParameterizedTest(name = "{0} with a kernel limit of {1} MB keeps {2}")
-    @CsvSource({"192.0.2.1,96,64", "192.0.2.1,768,128", "172.17.0.1,96,256"})
+    @CsvSource({"192.0.2.1,96,64", "192.0.2.1,704,128", "172.17.0.1,96,256"})
     void transfersBeyondTheMaximumAreClosed(String client, long kernelMegabytes, int kept) {
         budget = budgetWith(kernelMegabytes);
 

@@ -42,8 +42,8 @@ class ZeroWindowIT {
     /** The ceiling is enforced within two sweeps. */
     private static final long MAX_EXCESS_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
 
-    /** One client may have 64 paused transfers. With the attacker and the application on loopback, each holds up to 1.3 MB. */
-    private static final long MAX_PEAK_BYTES = 100_000_000;
+    /** The documented maximum of one client. */
+    private static final long MAX_PEAK_BYTES = 88L << 20;
 
     /** Long enough for an attack to be repeated after the client's refusal has ended. */
     private static final long REPEATED_NANOS = TimeUnit.SECONDS.toNanos(8);
