@@ -96,8 +96,8 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     }
 
     /**
-     * The sender gets new credit only after three quarters of its window have been read. It may therefore be waiting as soon as the remaining
-     * quarter is unread.
+     * Credit is returned in batches, so up to three quarters of the window can be read before the sender gets new credit. The sender may
+     * therefore be waiting as soon as one quarter is unread.
      */
     @Override
     public boolean mayBlockSender() {
