@@ -42,8 +42,6 @@ public final class ScrimpModules {
                 return provider;
             }
         }
-        return state -> (application, directory, held) -> {
-            throw new IllegalStateException("this build cannot serve the directory of application " + application);
-        };
+        return state -> DirectoryServers.NONE;
     }
 }

@@ -4,6 +4,7 @@ import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.config.Reload;
+import io.scrimplb.membership.Role;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -21,21 +22,23 @@ public final class ReloadResource {
 
     private ReloadResource() {}
 
-    public static Resource of(Supplier<Reload> reload) {
+    public static Resource of(Role role, Supplier<Reload> reload) {
         return new Resource("POST", PATH, Access.OPERATE, request -> {
             log.info("{} reloads the configuration", request.caller().name());
-            return reply(reload.get());
+            return reply(role, reload.get());
         });
     }
 
-    private static Reply reply(Reload result) {
+    private static Reply reply(Role role, Reload result) {
         List<String> lines = new ArrayList<>();
         if (result.needRestart().isEmpty()) {
             lines.add(result.applied() ? "reloaded" : "not reloaded, the present configuration stays:");
         } else {
             lines.add("only partly in force; these changes need a restart: " + String.join(", ", result.needRestart()));
             lines.add(
-                    "a load balancer loses no request by 'scrimp lb --replace' with its flags, or as a service by 'systemctl reload scrimplb'");
+                    role == Role.BACKEND
+                            ? "restart the backend to apply them"
+                            : "a load balancer loses no request by 'scrimp lb --replace' with its flags, or as a service by 'systemctl reload scrimplb'");
         }
         if (result.applied() && !result.errors().isEmpty()) {
             lines.add("these parts are not in force:");

@@ -75,6 +75,22 @@ final class LocalApplicationsTest {
                 root, List.of("index.html"), Optional.empty(), false, Optional.empty(), AllowedDirs.ANY);
     }
 
+    @Test
+    void aBuildWithoutThisModuleSaysWhyItServesNoDirectory() throws IOException {
+        var reduced = new LocalApplications(admission, true, Optional.empty(), state -> DirectoryServers.NONE);
+        try {
+            reduced.serve(Map.of("site", files("site")));
+
+            await().untilAsserted(() -> assertThat(reduced.problems())
+                    .extracting(Problem::message)
+                    .singleElement()
+                    .asString()
+                    .contains("built without the module files"));
+        } finally {
+            reduced.close();
+        }
+    }
+
     private LocalTarget socket() {
         return new LocalTarget.UnixSocket(directory.resolve("s"), AllowedDirs.ANY);
     }

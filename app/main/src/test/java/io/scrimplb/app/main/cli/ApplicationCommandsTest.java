@@ -397,6 +397,11 @@ class ApplicationCommandsTest {
         assertThat(run(there, "reload")).isEqualTo("0 reloaded");
         assertThat(run(there, "remove", "wiki")).startsWith("0 ");
         await().until(() -> get("/wiki").equals("site") && get("/docs").equals("wiki"));
+
+        Files.writeString(own, Files.readString(own).replaceFirst("\\{", "{cluster-name: other, "));
+        assertThat(run(there, "reload"))
+                .contains("need a restart: cluster-name", "restart the backend")
+                .doesNotContain("--replace");
     }
 
     @Test

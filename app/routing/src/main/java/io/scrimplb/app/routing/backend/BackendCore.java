@@ -125,7 +125,7 @@ public final class BackendCore {
                     to.addListener(status);
                     to.addProblems(watch::problems);
                     to.addCheck(watch::check);
-                    to.addResources(List.of(ReloadResource.of(this::reload)));
+                    to.addResources(List.of(ReloadResource.of(Role.BACKEND, this::reload)));
                 }),
                 admin);
         List<Feature> stopping = List.of(

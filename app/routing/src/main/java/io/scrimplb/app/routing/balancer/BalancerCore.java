@@ -299,7 +299,7 @@ public final class BalancerCore {
         return Feature.onOpen(to -> {
             to.addResources(new ConfigResources(Objects.requireNonNull(store), config, roster).resources());
             to.addResources(ProcessResources.of(new LogLevel()));
-            to.addResources(List.of(ReloadResource.of(this::reload)));
+            to.addResources(List.of(ReloadResource.of(Role.LOAD_BALANCER, this::reload)));
             to.addResources(EffectiveConfigResources.of(
                     config::loaded, config::shared, () -> control.status().registry()));
             to.addResources(List.of(new ExplainResource(proxy::explain, status::now, this::readable).resource()));

@@ -1,6 +1,8 @@
 package io.scrimplb.app.routing.local;
 
+import io.netty.channel.Channel;
 import io.scrimplb.app.core.config.LocalTarget;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.routing.local.server.LocalServer;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -9,6 +11,25 @@ import java.util.function.BooleanSupplier;
 /** Creates the servers for applications that consist of a directory. The module {@code files} implements it. */
 @FunctionalInterface
 public interface DirectoryServers {
+    /** For a build without the module {@code files}. Each application with a directory is unavailable, and has a problem that says why. */
+    DirectoryServers NONE = (application, directory, held) -> new LocalServer() {
+        @Override
+        public void serve(Channel connection) {
+            var unused = connection.close();
+        }
+
+        @Override
+        public Optional<String> checkPaths() {
+            return Optional.of(
+                    "serves a directory, but this program was built without the module files: use the standard build");
+        }
+
+        @Override
+        public Optional<Problem> problem() {
+            return Optional.empty();
+        }
+    };
+
     /**
      * Creates the server of one application. Does not touch the disk.
      *
