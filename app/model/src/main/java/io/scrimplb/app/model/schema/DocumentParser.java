@@ -76,11 +76,7 @@ public final class DocumentParser {
 
     /** Parses a document. Returns empty if its syntax is wrong, which is reported. */
     public Optional<ConfigNode> parse(String text, boolean yaml) {
-        JsonFactory factory = yaml
-                ? new YAMLFactory()
-                : new JsonFactoryBuilder()
-                        .enable(JsonReadFeature.ALLOW_JAVA_COMMENTS)
-                        .build();
+        JsonFactory factory = factory(yaml);
         factory.setStreamReadConstraints(limits);
         try (JsonParser parser = factory.createParser(text)) {
             JsonToken first = parser.nextToken();
@@ -106,6 +102,14 @@ public final class DocumentParser {
         } catch (IOException impossible) {
             throw new IllegalStateException("reading from memory failed", impossible);
         }
+    }
+
+    static JsonFactory factory(boolean yaml) {
+        return yaml
+                ? new YAMLFactory()
+                : new JsonFactoryBuilder()
+                        .enable(JsonReadFeature.ALLOW_JAVA_COMMENTS)
+                        .build();
     }
 
     private ConfigNode node(JsonParser parser, int depth) throws IOException {

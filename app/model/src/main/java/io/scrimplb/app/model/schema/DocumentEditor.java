@@ -1,0 +1,365 @@
+package io.scrimplb.app.model.schema;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonPointer;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Changes single values in the text of a YAML or JSON document, and leaves the rest of the text as it is, including its comments.
+ *
+ * <p>Neither parser can write a document back with its layout, so this class replaces only the characters of the value. After each change, it
+ * parses the result and compares it with the intended content. If a layout is too unusual, the change is therefore refused rather than made
+ * wrongly. Not thread-safe.
+ */
+public final class DocumentEditor {
+    private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
+    private static final String INDENT = "  ";
+
+    /** Strings that mean the same in YAML without quotes, even between brackets. */
+    private static final Pattern PLAIN = Pattern.compile("(?!(?i:null|true|false)$)[\\w/][\\w./-]*");
+
+    private static final Pattern ONLY_COMMENT = Pattern.compile("\\s*((#|//).*)?\\s*");
+
+    /** The document cannot be parsed, or cannot be changed without rewriting other parts of it. */
+    public static final class UneditableException extends Exception {
+        private static final long serialVersionUID = 1;
+
+        private UneditableException(String message) {
+            super(message);
+        }
+    }
+
+    /**
+     * A value and its place in the text. Positions count characters from 0, and {@code end} is exclusive.
+     *
+     * @param key its key; null for the root and in a list
+     * @param entryStart where its key begins; the same as {@code start} if it has no key
+     */
+    private record Span(@Nullable String key, int entryStart, int start, int end, JsonNode value, List<Span> children) {
+        @Nullable
+        Span child(JsonPointer step) {
+            if (value.isArray()) {
+                int index = step.getMatchingIndex();
+                return index >= 0 && index < children.size() ? children.get(index) : null;
+            }
+            return children.stream()
+                    .filter(child -> step.getMatchingProperty().equals(child.key))
+                    .findFirst()
+                    .orElse(null);
+        }
+    }
+
+    private final boolean yaml;
+    private final String newline;
+    private String text;
+    private Span root;
+
+    /**
+     * @param text a document that {@link DocumentParser} accepts, which also limits its size and depth
+     * @throws UneditableException if it is not an object or a list
+     */
+    public DocumentEditor(String text, boolean yaml) throws UneditableException {
+        this.yaml = yaml;
+        this.newline = text.contains("\r\n") ? "\r\n" : "\n";
+        this.text = text;
+        this.root = parse(text);
+    }
+
+    /** Returns the text of a new YAML document with this content. */
+    public static String yaml(ObjectNode content) {
+        return blockEntries(content, "", "\n") + "\n";
+    }
+
+    /** Returns the document with all changes so far. */
+    public String text() {
+        return text;
+    }
+
+    /** Returns a copy of the value at a path, or a missing node. Numbers and booleans are strings in it. */
+    public JsonNode get(JsonPointer path) {
+        return root.value.at(path).deepCopy();
+    }
+
+    /**
+     * Sets the value at a path, and creates the objects that lead to it. In a list, any index that does not exist appends the value.
+     *
+     * @throws UneditableException if the change cannot be made; the document is then unchanged
+     */
+    public void set(JsonPointer path, JsonNode value) throws UneditableException {
+        JsonNode expected = root.value.deepCopy();
+        JsonNode container = expected;
+        Span parent = root;
+        JsonPointer rest = path;
+        Span child = parent.child(rest);
+        while (child != null && !rest.tail().matches() && child.value.isContainerNode()) {
+            container = child.key == null ? container.get(rest.getMatchingIndex()) : container.get(child.key);
+            parent = child;
+            rest = rest.tail();
+            child = parent.child(rest);
+        }
+        JsonNode nested = nest(rest.tail(), value);
+        if (!asText(nested).equals(child == null ? null : child.value)) {
+            String key = container.isObject() ? rest.getMatchingProperty() : null;
+            if (container instanceof ObjectNode object) {
+                object.set(key, asText(nested));
+            } else if (child == null) {
+                ((ArrayNode) container).add(asText(nested));
+            } else {
+                ((ArrayNode) container).set(rest.getMatchingIndex(), asText(nested));
+            }
+            accept(child == null ? appended(parent, key, nested) : replaced(parent, child, nested), expected);
+        }
+    }
+
+    /**
+     * Removes the value at a path, if there is one.
+     *
+     * @throws UneditableException if the change cannot be made; the document is then unchanged
+     */
+    public void remove(JsonPointer path) throws UneditableException {
+        Span parent = root;
+        for (JsonPointer rest = path.head(); parent != null && !rest.matches(); rest = rest.tail()) {
+            parent = parent.child(rest);
+        }
+        Span child = parent == null ? null : parent.child(path.last());
+        if (parent == null || child == null) {
+            return;
+        }
+        JsonNode expected = root.value.deepCopy();
+        JsonNode container = expected.at(path.head());
+        if (container instanceof ObjectNode object) {
+            object.remove(child.key);
+        } else {
+            ((ArrayNode) container).remove(path.last().getMatchingIndex());
+        }
+        if (isBlock(parent) && container.isEmpty() && !path.head().matches()) {
+            // Without brackets, YAML has no way to write an empty list or object.
+            set(path.head(), container);
+        } else {
+            accept(isBlock(parent) ? withoutBlockEntry(parent, child) : withoutFlowEntry(parent, child), expected);
+        }
+    }
+
+    private void accept(String changed, JsonNode expected) throws UneditableException {
+        try {
+            Span parsed = parse(changed);
+            if (parsed.value.equals(expected)) {
+                text = changed;
+                root = parsed;
+                return;
+            }
+        } catch (UneditableException broken) {
+            // Reported below, because the author's text was valid.
+        }
+        throw new UneditableException("its layout is too unusual to be changed automatically");
+    }
+
+    private String replaced(Span parent, Span child, JsonNode value) {
+        String entry = isBlock(parent)
+                ? blockEntry(child.key, value, indentOf(child.entryStart), newline)
+                : flowEntry(child.key, value, yaml);
+        return text.substring(0, child.entryStart) + entry + text.substring(child.end);
+    }
+
+    private String appended(Span parent, @Nullable String key, JsonNode value) {
+        if (isBlock(parent)) {
+            String indent = indentOf(parent.start);
+            String entry = key == null
+                    ? "- " + blockEntry(null, value, indent + INDENT, newline)
+                    : blockEntry(key, value, indent, newline);
+            return inserted(text, lineEnd(parent.end), newline + indent + entry);
+        }
+        String entry = flowEntry(key, value, yaml);
+        boolean empty = parent.children.isEmpty();
+        Span last = empty ? parent : parent.children.get(parent.children.size() - 1);
+        int after = empty ? parent.start + 1 : last.end;
+        int lineEnd = lineEnd(after);
+        if (!ONLY_COMMENT.matcher(text.substring(after, lineEnd)).matches()) {
+            return inserted(text, after, empty ? entry : ", " + entry);
+        }
+        String line = text.substring(lineStart(last.entryStart));
+        String indent = " ".repeat(line.length() - line.stripLeading().length()) + (empty ? INDENT : "");
+        return inserted(inserted(text, lineEnd, newline + indent + entry), after, empty ? "" : ",");
+    }
+
+    private String withoutBlockEntry(Span parent, Span child) {
+        int start = child.key == null ? text.lastIndexOf('-', child.start - 1) : child.entryStart;
+        int next = parent.children.indexOf(child) + 1;
+        if (!text.substring(lineStart(start), start).isBlank() && next < parent.children.size()) {
+            // The first key of an element shares its line with the dash.
+            return text.substring(0, start) + text.substring(parent.children.get(next).entryStart);
+        }
+        return text.substring(0, lineStart(start))
+                + text.substring(Math.min(text.length(), lineEnd(child.end) + newline.length()));
+    }
+
+    private String withoutFlowEntry(Span parent, Span child) {
+        String before = text.substring(0, child.entryStart);
+        String after = text.substring(child.end);
+        int index = parent.children.indexOf(child);
+        if (after.stripLeading().startsWith(",")) {
+            after = after.replaceFirst("^\\s*, *", "");
+        } else if (index > 0) {
+            int previousEnd = parent.children.get(index - 1).end;
+            before = before.substring(0, previousEnd)
+                    + before.substring(previousEnd).replaceFirst(",( *$)?", "");
+        }
+        boolean leavesBlankLine = after.startsWith(newline)
+                && before.substring(before.lastIndexOf('\n') + 1).isBlank();
+        return (leavesBlankLine ? before.stripTrailing() : before) + after;
+    }
+
+    private boolean isBlock(Span container) {
+        return "{[".indexOf(text.charAt(container.start)) < 0;
+    }
+
+    private int lineStart(int position) {
+        return text.lastIndexOf('\n', position - 1) + 1;
+    }
+
+    private int lineEnd(int position) {
+        int end = text.indexOf(newline, position);
+        return end < 0 ? text.length() : end;
+    }
+
+    private String indentOf(int position) {
+        return " ".repeat(position - lineStart(position));
+    }
+
+    private static String inserted(String into, int position, String addition) {
+        return into.substring(0, position) + addition + into.substring(position);
+    }
+
+    /** Writes an entry of a YAML block. A list of objects gets one line for each element, and all other values fit on one line. */
+    private static String blockEntry(@Nullable String key, JsonNode value, String indent, String newline) {
+        if (key == null && value instanceof ObjectNode object && !object.isEmpty()) {
+            return blockEntries(object, indent, newline);
+        }
+        if (key == null || !value.isArray() || !value.path(0).isObject()) {
+            return flowEntry(key, value, true);
+        }
+        StringBuilder lines = new StringBuilder(quoted(key, true)).append(':');
+        for (JsonNode element : value) {
+            lines.append(newline).append(indent).append(INDENT).append("- ");
+            lines.append(blockEntry(null, element, indent + INDENT + INDENT, newline));
+        }
+        return lines.toString();
+    }
+
+    private static String blockEntries(ObjectNode object, String indent, String newline) {
+        StringJoiner lines = new StringJoiner(newline + indent);
+        for (Map.Entry<String, JsonNode> entry : object.properties()) {
+            lines.add(blockEntry(entry.getKey(), entry.getValue(), indent, newline));
+        }
+        return lines.toString();
+    }
+
+    /** Writes a value on one line, after its key if it has one. */
+    private static String flowEntry(@Nullable String key, JsonNode value, boolean yaml) {
+        String prefix = key == null ? "" : quoted(key, yaml) + ": ";
+        if (!value.isContainerNode()) {
+            return prefix + (value.isTextual() ? quoted(value.asText(), yaml) : value.asText());
+        }
+        StringJoiner parts = value.isObject() ? new StringJoiner(", ", "{", "}") : new StringJoiner(", ", "[", "]");
+        if (value.isObject()) {
+            value.properties().forEach(entry -> parts.add(flowEntry(entry.getKey(), entry.getValue(), yaml)));
+        } else {
+            value.forEach(element -> parts.add(flowEntry(null, element, yaml)));
+        }
+        return prefix + parts;
+    }
+
+    private static String quoted(String string, boolean yaml) {
+        return yaml && PLAIN.matcher(string).matches()
+                ? string
+                : '"' + new String(JsonStringEncoder.getInstance().quoteAsString(string)) + '"';
+    }
+
+    private static JsonNode nest(JsonPointer path, JsonNode value) {
+        return path.matches() ? value : NODES.objectNode().set(path.getMatchingProperty(), nest(path.tail(), value));
+    }
+
+    /** Returns a value as {@link #parse} would read it. */
+    private static JsonNode asText(JsonNode value) {
+        if (value.isObject()) {
+            ObjectNode object = NODES.objectNode();
+            value.properties().forEach(entry -> object.set(entry.getKey(), asText(entry.getValue())));
+            return object;
+        }
+        if (value.isArray()) {
+            ArrayNode array = NODES.arrayNode();
+            value.forEach(element -> array.add(asText(element)));
+            return array;
+        }
+        return value.isNull() ? value : NODES.textNode(value.asText());
+    }
+
+    private Span parse(String source) throws UneditableException {
+        try (JsonParser parser = DocumentParser.factory(yaml).createParser(source)) {
+            JsonToken first = parser.nextToken();
+            if (first == null || !first.isStructStart()) {
+                throw new UneditableException("it contains neither an object nor a list");
+            }
+            Span parsed = span(source, parser, null, 0);
+            if (parser.nextToken() == null) {
+                return parsed;
+            }
+        } catch (IOException invalid) {
+            // The parser's message may quote a secret. Reading the file as a configuration gives a safe one.
+        }
+        throw new UneditableException("it has a syntax error");
+    }
+
+    private Span span(String source, JsonParser parser, @Nullable String key, int keyStart) throws IOException {
+        int start = position(source, parser.currentTokenLocation().getCharOffset());
+        int entryStart = key == null ? start : keyStart;
+        if (!parser.currentToken().isStructStart()) {
+            JsonNode value =
+                    parser.currentToken() == JsonToken.VALUE_NULL ? NODES.nullNode() : NODES.textNode(parser.getText());
+            int end = position(source, parser.currentLocation().getCharOffset());
+            // A scalar that spans several lines includes the line breaks after it.
+            while (end > start && Character.isWhitespace(source.charAt(end - 1))) {
+                end--;
+            }
+            return new Span(key, entryStart, start, end, value, List.of());
+        }
+        JsonNode container = parser.isExpectedStartObjectToken() ? NODES.objectNode() : NODES.arrayNode();
+        List<Span> children = new ArrayList<>();
+        while (!parser.nextToken().isStructEnd()) {
+            if (container instanceof ObjectNode object) {
+                String name = parser.currentName();
+                int nameStart = position(source, parser.currentTokenLocation().getCharOffset());
+                parser.nextToken();
+                Span child = span(source, parser, name, nameStart);
+                object.set(name, child.value);
+                children.add(child);
+            } else {
+                Span child = span(source, parser, null, 0);
+                ((ArrayNode) container).add(child.value);
+                children.add(child);
+            }
+        }
+        boolean bracketed = "{[".indexOf(source.charAt(start)) >= 0 || children.isEmpty();
+        int end = bracketed
+                ? position(source, parser.currentLocation().getCharOffset())
+                : children.get(children.size() - 1).end;
+        return new Span(key, entryStart, start, end, container, children);
+    }
+
+    /** The YAML parser counts code points, and the JSON parser counts characters. */
+    private int position(String source, long offset) {
+        return yaml ? source.offsetByCodePoints(0, (int) offset) : (int) offset;
+    }
+}
