@@ -8,6 +8,7 @@ import io.scrimplb.app.agent.cli.VersionCommands;
 import io.scrimplb.app.agent.config.DockerSchema;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.config.ConfigSection;
+import io.scrimplb.app.core.config.ConfigSection.Place;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.routing.backend.BackendCore;
 import io.scrimplb.app.routing.balancer.BalancerCore;
@@ -19,7 +20,7 @@ import picocli.CommandLine.Model.CommandSpec;
 public final class AgentModule implements FeatureModule {
     @Override
     public List<ConfigSection> sections() {
-        return List.of(new DockerSchema());
+        return List.of(new DockerSchema(Place.LOAD_BALANCER), new DockerSchema(Place.BACKEND));
     }
 
     @Override

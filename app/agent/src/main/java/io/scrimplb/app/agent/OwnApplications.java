@@ -15,18 +15,14 @@ import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
-import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.ProxyEngine;
-import io.scrimplb.seed.address.HostAddresses;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -43,9 +39,6 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
 
     /** Only for the log. The load balancer that refuses something lists that itself. */
     private final RefusalReports refusals = new RefusalReports();
-
-    /** What the operator's backends on this machine offer, by their ids. Only for the cluster's thread. */
-    private final Map<String, List<Application>> ofBackends = new HashMap<>();
 
     private volatile boolean hadAny;
 
@@ -139,31 +132,8 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     }
 
     @Override
-    public void announced(Member member, Announcement announcement, MemberFacts facts) {
-        if (member.role() == Role.BACKEND
-                && facts.claims().isOperator()
-                && facts.address().filter(HostAddresses::isLocal).isPresent()) {
-            ofBackends.put(
-                    member.id(),
-                    announcement.applications().stream()
-                            .filter(one -> one.branch() == null && !one.isClosed())
-                            .toList());
-            leaveToBackends();
-        }
-    }
-
-    @Override
     public void viewChanged(ClusterView view) {
         refusals.viewChanged(view);
-        if (ofBackends.keySet().removeIf(id -> view.member(id).isEmpty())) {
-            leaveToBackends();
-        }
-    }
-
-    private void leaveToBackends() {
-        hosted.announcer()
-                .leaveToBackends(
-                        ofBackends.values().stream().flatMap(List::stream).toList());
     }
 
     @Override

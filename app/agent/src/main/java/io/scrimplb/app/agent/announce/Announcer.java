@@ -161,30 +161,6 @@ public final class Announcer implements Feature, MembershipEvents {
                         .join();
     }
 
-    /**
-     * Leaves applications to the backends of this machine, so that none is offered twice if both roles read the same files.
-     *
-     * @param theirs all that these backends offer
-     */
-    public void leaveToBackends(List<Application> theirs) {
-        if (offered.leaveOut(own -> theirs.stream()
-                .anyMatch(other -> other.name().equals(own.name())
-                        && (other.identity().equals(own.application().identity())
-                                || mayBeTheSame(own.application(), other))))) {
-            announce();
-        }
-    }
-
-    /** The name alone is not enough: any container can have it, and the routes of this one would fall to another application. */
-    private boolean mayBeTheSame(Application own, Application other) {
-        return Set.copyOf(own.domains()).equals(Set.copyOf(other.domains()))
-                && Set.copyOf(own.paths()).equals(Set.copyOf(other.paths()))
-                && (other.isStopped()
-                        || source(own.name())
-                                .filter(source -> source.isShared(own.name()))
-                                .isPresent());
-    }
-
     /** @param listener runs after each announcement; must not block */
     synchronized void onAnnounced(Runnable listener) {
         announced = listener;

@@ -48,11 +48,6 @@ public interface ApplicationSource extends AutoCloseable {
         return name();
     }
 
-    /** Whether a backend on the same machine most likely has this application from the same place. */
-    default boolean isShared(String application) {
-        return false;
-    }
-
     /** @param consumer gets the contents at the start and after each change, on any thread, one call at a time */
     void start(Consumer<Contents> consumer);
 

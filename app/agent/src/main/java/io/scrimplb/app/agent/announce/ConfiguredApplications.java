@@ -1,6 +1,5 @@
 package io.scrimplb.app.agent.announce;
 
-import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.model.schema.ValueOrigin;
 import java.util.List;
@@ -30,16 +29,6 @@ final class ConfiguredApplications implements ApplicationSource {
 
     boolean isFlag(String application) {
         return flags.contains(application);
-    }
-
-    /** Both roles read the same file unless they are told otherwise. */
-    @Override
-    public boolean isShared(String application) {
-        LoadedConfig now = loaded;
-        return now.file().filter(ConfigLoader.SEARCH_PATH::contains).isPresent()
-                && now.originOf(application)
-                        .filter(ValueOrigin.InFile.class::isInstance)
-                        .isPresent();
     }
 
     @Override

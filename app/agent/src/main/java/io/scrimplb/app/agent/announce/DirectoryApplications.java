@@ -68,11 +68,6 @@ final class DirectoryApplications implements ApplicationSource {
     }
 
     @Override
-    public boolean isShared(String application) {
-        return true;
-    }
-
-    @Override
     public void start(Consumer<Contents> consumer) {
         watcher = Optional.of(ApplicationDirectoryWatcher.start(directory, files, reading -> read(reading, consumer)));
     }

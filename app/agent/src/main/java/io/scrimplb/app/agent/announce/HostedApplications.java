@@ -81,10 +81,7 @@ public final class HostedApplications {
                 files.map(own -> new AddedApplications(own, Worker.named("added-applications")));
         added.ifPresent(sources::add);
 
-        // Whoever has the socket of the engine is root, so the process that faces the Internet never opens it.
-        DockerConfig.of(config.backend())
-                .filter(docker -> role == Role.BACKEND)
-                .ifPresent(docker -> sources.add(new ContainerApplications(docker, tunnel)));
+        DockerConfig.of(config, role).ifPresent(docker -> sources.add(new ContainerApplications(docker, tunnel)));
 
         var offered = new OfferedApplications(
                 Stream.concat(Stream.of(configured), sources.stream())

@@ -45,7 +45,6 @@ final class OfferedApplications {
     private final HostLookups hosts;
     private @Nullable String advertiseAddress;
     private final Problems problems = new Problems();
-    private Predicate<ApplicationDefinition> leftToBackend = application -> false;
 
     private Predicate<String> isFlag = application -> false;
     /** The name of the source of each application, also of those that are left out. */
@@ -99,16 +98,6 @@ final class OfferedApplications {
      */
     synchronized boolean update(String source, ApplicationSource.Contents contents) {
         sources.put(source, contents);
-        return merge();
-    }
-
-    /**
-     * Leaves out the applications that a backend on this machine offers.
-     *
-     * @return whether the announcement has changed
-     */
-    synchronized boolean leaveOut(Predicate<ApplicationDefinition> offered) {
-        leftToBackend = offered;
         return merge();
     }
 
@@ -218,24 +207,8 @@ final class OfferedApplications {
                 }
             }
         });
-        Map<String, List<ApplicationDefinition>> definitions = all.stream()
-                .collect(Collectors.groupingBy(
-                        ApplicationDefinition::name, LinkedHashMap::new, Collectors.toCollection(ArrayList::new)));
-        definitions.forEach((name, endpoints) -> {
-            if (endpoints.stream().anyMatch(leftToBackend)) {
-                // The backend knows only the target of the definition, where nothing may run any more.
-                overlay.deployedTo(endpoints)
-                        .ifPresentOrElse(
-                                target -> found.add(
-                                        new Problem(
-                                                origins.getOrDefault(name, ""),
-                                                "application " + name + " was deployed to " + target
-                                                        + ", which the backend of this machine does not know; write that target into its definition")),
-                                () -> endpoints.removeIf(leftToBackend));
-            }
-        });
-        definitions.values().removeIf(List::isEmpty);
-        return definitions;
+        return all.stream()
+                .collect(Collectors.groupingBy(ApplicationDefinition::name, LinkedHashMap::new, Collectors.toList()));
     }
 
     private boolean isFirst(String source) {

@@ -1,12 +1,13 @@
 package io.scrimplb.app.agent.config;
 
-import io.scrimplb.app.core.config.BackendConfig;
+import io.scrimplb.app.core.config.ScrimpConfig;
+import io.scrimplb.membership.Role;
 import java.net.SocketAddress;
 import java.util.Optional;
 import java.util.Set;
 
 /**
- * How a backend follows Docker or Podman.
+ * How a process follows Docker or Podman.
  *
  * @param socket the engine's Unix socket, or its host, which has not been looked up yet. Empty to search for the socket
  * @param labels the labels of other programs that are read too
@@ -30,8 +31,11 @@ public record DockerConfig(boolean enabled, Optional<SocketAddress> socket, Set<
         labels = Set.copyOf(labels);
     }
 
-    /** Returns the settings of a backend, or empty if it follows no engine. */
-    public static Optional<DockerConfig> of(BackendConfig backend) {
-        return backend.section(DockerConfig.class).filter(DockerConfig::enabled);
+    /** Returns the settings of a role, or empty if it follows no engine. */
+    public static Optional<DockerConfig> of(ScrimpConfig config, Role role) {
+        Optional<DockerConfig> section = role == Role.BACKEND
+                ? config.backend().section(DockerConfig.class)
+                : config.loadBalancer().section(DockerConfig.class);
+        return section.filter(DockerConfig::enabled);
     }
 }

@@ -25,43 +25,55 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The keys of {@code backend-config.docker}. */
+/** The keys of {@code load-balancer-config.docker} and {@code backend-config.docker}. Each role reads only its own. */
 public final class DockerSchema implements ConfigSection {
     private static final String TCP = "tcp://";
 
     private static final ScalarType<SocketAddress> ADDRESS =
             new ScalarType<>("unix:PATH or tcp://HOST:PORT", DockerSchema::parseSocket);
     private static final Key<Boolean> ENABLED = Key.of(
-                    "enabled", ScalarTypes.BOOLEAN, "Whether the backend follows the engine.")
+                    "enabled", ScalarTypes.BOOLEAN, "Whether the process follows the engine.")
             .defaultsTo("true");
     private static final Key<List<Labels>> LABELS = Key.of(
             "labels",
             new ListType<>("scrimp, traefik, virtual-host", ScalarTypes.choice("kind of labels", Labels.class)),
             "Labels of other programs to read too: traefik, and virtual-host for the variables of nginx-proxy.");
-    private static final Key<Values> DOCKER = Key.of(
-            DockerConfig.NAME,
-            ObjectType.withShorthand(
-                    ENABLED,
-                    Key.of(
-                            "socket",
-                            ADDRESS,
-                            "Where the engine listens. Default: DOCKER_HOST, else the usual sockets of Docker and Podman."),
-                    LABELS,
-                    Key.of(
-                                    "trust-images",
-                                    ScalarTypes.BOOLEAN,
-                                    "Whether labels and variables that a container inherits from its image count as its own. Any image can then claim names and domains.")
-                            .defaultsTo("false")),
-            "Announces the containers of Docker or Podman by their labels. Only a backend does, never a load balancer. Off by default. See [Containers](../how-to/docker.md).");
+    private static final ObjectType TYPE = ObjectType.withShorthand(
+            ENABLED,
+            Key.of(
+                    "socket",
+                    ADDRESS,
+                    "Where the engine listens. Default: DOCKER_HOST, else the usual sockets of Docker and Podman."),
+            LABELS,
+            Key.of(
+                            "trust-images",
+                            ScalarTypes.BOOLEAN,
+                            "Whether labels and variables that a container inherits from its image count as its own. Any image can then claim names and domains.")
+                    .defaultsTo("false"));
+
+    private final Place place;
+    private final Key<Values> key;
+
+    /** @param place {@link Place#LOAD_BALANCER} or {@link Place#BACKEND} */
+    public DockerSchema(Place place) {
+        this.place = place;
+        this.key = Key.of(
+                DockerConfig.NAME,
+                TYPE,
+                (place == Place.BACKEND
+                                ? "Makes a backend announce the containers of Docker or Podman by their labels. Load balancers ignore this key."
+                                : "Serves the containers of Docker or Podman by their labels. Access to the engine's socket is equivalent to root.")
+                        + " Off by default. See [Containers](../how-to/docker.md).");
+    }
 
     @Override
     public Key<Values> key() {
-        return DOCKER;
+        return key;
     }
 
     @Override
     public Place place() {
-        return Place.BACKEND;
+        return place;
     }
 
     /** {@code --docker} without the labels of other programs leaves the key {@code labels} of the file as it is. */
@@ -71,6 +83,10 @@ public final class DockerSchema implements ConfigSection {
             return Optional.empty();
         }
         String labels = flags.docker().get();
+        if (labels.equals(Overrides.NO_DOCKER)) {
+            ValueOrigin off = new ValueOrigin.Flag("--no-docker");
+            return Optional.of(Mapping.of(off, Map.of(ENABLED.name(), Scalar.of(off, "false"))));
+        }
         ValueOrigin flag = new ValueOrigin.Flag("--docker");
         Scalar on = Scalar.of(flag, "true");
         return Optional.of(Mapping.of(

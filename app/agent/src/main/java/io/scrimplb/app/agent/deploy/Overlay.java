@@ -66,12 +66,6 @@ public final class Overlay {
         return endpoint.application().hasPort() || endpoint.local().isPresent();
     }
 
-    /** Where an application serves, if a deploy has taken it to other targets than these. */
-    public Optional<String> deployedTo(List<ApplicationDefinition> defined) {
-        return Optional.of(Release.targets(deployed(defined)))
-                .filter(targets -> !targets.equals(Release.targets(defined)));
-    }
-
     private List<ApplicationDefinition> deployed(List<ApplicationDefinition> defined) {
         return Optional.ofNullable(records.get(defined.get(0).name()))
                 .flatMap(record -> record.following(defined))

@@ -10,6 +10,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
 
 /** The flags that choose the configuration file and override values of it. */
 public final class ConfigFlags {
@@ -24,6 +25,8 @@ public final class ConfigFlags {
     private @Nullable OptionSpec adminAddress;
     private @Nullable OptionSpec tunnel;
     private @Nullable OptionSpec docker;
+    private @Nullable OptionSpec noDocker;
+    private @Nullable OptionSpec onlyContainers;
     private @Nullable OptionSpec acme;
 
     /** Adds {@code --config} to a command. */
@@ -103,9 +106,27 @@ public final class ConfigFlags {
                 .arity("0..1")
                 .fallbackValue("scrimp")
                 .description(
-                        "Announces the containers of Docker or Podman that have labels such as scrimp.domains. LABELS also reads those of traefik, virtual-host, or both with a comma")
+                        "Serves the labelled containers of Docker or Podman, whose socket is equivalent to root. LABELS adds those of traefik, virtual-host, or both with a comma")
                 .build();
         command.addOption(docker);
+        return this;
+    }
+
+    /** Adds {@code --no-docker}. */
+    public ConfigFlags withNoDocker() {
+        noDocker = OptionSpec.builder("--no-docker")
+                .description("Turns off the key docker of the configuration file")
+                .build();
+        command.addOption(noDocker);
+        return this;
+    }
+
+    /** Adds {@code --only-containers}. */
+    public ConfigFlags withOnlyContainers() {
+        onlyContainers = OptionSpec.builder("--only-containers")
+                .description("Leaves application files to the local load balancer")
+                .build();
+        command.addOption(onlyContainers);
         return this;
     }
 
@@ -148,7 +169,24 @@ public final class ConfigFlags {
                                         .orElse(List.of()),
                                 CommandSpecs.value(adminAddress),
                                 CommandSpecs.value(tunnel))
-                        .withDocker(CommandSpecs.value(docker))
+                        .withDocker(dockerValue())
+                        .withOnlyContainers(isGiven(onlyContainers))
                         .withAcme(CommandSpecs.value(acme)));
+    }
+
+    private Optional<String> dockerValue() {
+        Optional<String> labels = CommandSpecs.value(docker);
+        if (!isGiven(noDocker)) {
+            return labels;
+        }
+        if (labels.isPresent()) {
+            throw new ParameterException(
+                    command.commandLine(), "--docker and --no-docker contradict each other; give one of them");
+        }
+        return Optional.of(Overrides.NO_DOCKER);
+    }
+
+    private static boolean isGiven(@Nullable OptionSpec flag) {
+        return CommandSpecs.<Boolean>value(flag).orElse(false);
     }
 }

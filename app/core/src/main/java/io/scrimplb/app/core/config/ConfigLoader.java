@@ -1,15 +1,20 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.schema.ConfigNode.Scalar;
+import io.scrimplb.app.model.schema.ConfigNode.Sequence;
 import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.model.schema.DocumentParser;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.QuotedText;
+import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.Role;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -75,7 +80,46 @@ public final class ConfigLoader {
         failOn(problems, !tree.entries().isEmpty());
         tree = LayerMerge.merge(
                 schema, new EnvironmentLayer(schema, environment, problems).read(substitution.referenced()), tree);
-        return read(request, file, request.overrides().over(schema, tree), substitution, problems);
+        tree = request.overrides().over(schema, request.role(), tree);
+        if (request.role().equals(Optional.of(Role.BACKEND))) {
+            tree = withoutSourcesOfLoadBalancer(tree);
+        }
+        return read(request, file, tree, substitution, problems);
+    }
+
+    /**
+     * Applies {@code only-containers}. The keys are removed before they are checked, because they may name files that only the load
+     * balancer can read.
+     */
+    private static Mapping withoutSourcesOfLoadBalancer(Mapping tree) {
+        Mapping backend = tree.find(ScrimpSchema.BACKEND_CONFIG, Mapping.class).orElse(null);
+        if (backend == null
+                || !backend.find(ScrimpSchema.ONLY_CONTAINERS, Scalar.class)
+                        .filter(ConfigLoader::isTrue)
+                        .isPresent()) {
+            return tree;
+        }
+        List<ConfigNode> ofFlags = backend.find(ScrimpSchema.APPLICATIONS, Sequence.class).stream()
+                .flatMap(applications -> applications.elements().stream())
+                .filter(application -> application.origin() instanceof ValueOrigin.Flag)
+                .toList();
+        Mapping own = backend.without(ScrimpSchema.APPLICATION_CONFIG_DIR.name());
+        own = with(own, ScrimpSchema.APPLICATIONS.name(), new Sequence(backend.origin(), ofFlags));
+        return with(tree, ScrimpSchema.BACKEND_CONFIG.name(), own);
+    }
+
+    private static boolean isTrue(Scalar value) {
+        try {
+            return ScalarTypes.BOOLEAN.parse(value.text());
+        } catch (BadValueException reportedLater) {
+            return false;
+        }
+    }
+
+    private static Mapping with(Mapping mapping, String key, ConfigNode value) {
+        Map<String, ConfigNode.Entry> entries = new LinkedHashMap<>(mapping.entries());
+        entries.put(key, new ConfigNode.Entry(value.origin(), value));
+        return new Mapping(mapping.origin(), entries);
     }
 
     /**
@@ -95,7 +139,11 @@ public final class ConfigLoader {
         tree = LayerMerge.merge(
                 schema, new EnvironmentLayer(schema, environment, ignored).read(substitution.referenced()), tree);
         return read(
-                request, file, locating(request.overrides().over(schema, tree), ""), substitution, new ProblemList());
+                request,
+                file,
+                locating(request.overrides().over(schema, request.role(), tree), ""),
+                substitution,
+                new ProblemList());
     }
 
     private static boolean locates(String path) {

@@ -44,11 +44,6 @@ public final class ConfigWarnings {
         }
         found.checkUnused(balancer);
         root.need(ScrimpSchema.BACKEND_CONFIG).need(ScrimpSchema.APPLICATIONS).forEach(found::checkApplication);
-        if (root.is(ScrimpSchema.LB, lb -> lb)
-                && root.need(ScrimpSchema.BACKEND_CONFIG).has(ScrimpSchema.APPLICATION_CONFIG_DIR)) {
-            found.warnings.add(
-                    "backend-config.application-config-dir has no effect in a file with lb: true; remove lb if the load balancer itself should serve these applications");
-        }
         found.checkLogins(logins, balancer, SettingsSchema.FILTERS, List.of());
         balancer.need(LoadBalancerSchema.STATIC_BACKENDS)
                 .forEach(backend -> found.checkLogins(

@@ -5,7 +5,6 @@ import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.model.schema.Values;
-import io.scrimplb.membership.Role;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,13 +68,9 @@ public record LoadedConfig(
                 .anyMatch(value -> value.path().equals(key) && !value.origin().equals(ValueOrigin.DEFAULT));
     }
 
-    /**
-     * The directory whose applications this process offers. Files with {@code lb: true} have long named one that only a backend on their
-     * machine is meant to read.
-     */
+    /** The directory whose applications this process offers. */
     public Optional<ApplicationDirectory> applicationDirectory() {
-        boolean ignored = onlyOrchestrator || config.role().equals(Optional.of(Role.LOAD_BALANCER));
-        return ignored ? Optional.empty() : config.backend().applicationDirectory();
+        return onlyOrchestrator ? Optional.empty() : config.backend().applicationDirectory();
     }
 
     /** Where the file, the environment or a flag defines an application; empty if none does. */

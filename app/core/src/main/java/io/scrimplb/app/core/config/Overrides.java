@@ -25,7 +25,8 @@ import java.util.Optional;
  * @param applications added to those of the file; replaces an application with the same name
  * @param adminAddress {@code host:port} or {@code off}
  * @param tunnel {@code on}, {@code auto} or {@code off}
- * @param docker the value of {@code --docker}
+ * @param docker the value of {@code --docker}, or {@link #NO_DOCKER}
+ * @param onlyContainers whether {@code --only-containers} was given
  * @param acme the e-mail address for automatic certificates; it also accepts the terms of the authority
  * @param onlyOrchestrator whether the load balancer opens no port for clients, and is never handed out to them
  */
@@ -35,10 +36,14 @@ public record Overrides(
         Optional<String> adminAddress,
         Optional<String> tunnel,
         Optional<String> docker,
+        boolean onlyContainers,
         Optional<String> acme,
         boolean onlyOrchestrator) {
     /** No flags. */
     public static final Overrides NONE = new Overrides(List.of(), List.of(), Optional.empty(), Optional.empty());
+
+    /** The value of {@link #docker} that stands for {@code --no-docker}. */
+    public static final String NO_DOCKER = "off";
 
     private static final ValueOrigin JOIN = new ValueOrigin.Flag("--join");
     private static final ValueOrigin APP = new ValueOrigin.Flag("--app");
@@ -56,22 +61,27 @@ public record Overrides(
             List<ApplicationFlag> applications,
             Optional<String> adminAddress,
             Optional<String> tunnel) {
-        this(join, applications, adminAddress, tunnel, Optional.empty(), Optional.empty(), false);
+        this(join, applications, adminAddress, tunnel, Optional.empty(), false, Optional.empty(), false);
     }
 
     /** The same flags for the command {@code orchestrator}. */
     public Overrides forOrchestrator() {
-        return new Overrides(join, applications, adminAddress, tunnel, docker, Optional.empty(), true);
+        return new Overrides(join, applications, adminAddress, tunnel, docker, onlyContainers, Optional.empty(), true);
     }
 
     /** The same flags with {@code --acme}, if there is an address. */
     public Overrides withAcme(Optional<String> email) {
-        return new Overrides(join, applications, adminAddress, tunnel, docker, email, onlyOrchestrator);
+        return new Overrides(join, applications, adminAddress, tunnel, docker, onlyContainers, email, onlyOrchestrator);
     }
 
     /** The same flags with {@code --docker}, if it was given. */
     public Overrides withDocker(Optional<String> labels) {
-        return new Overrides(join, applications, adminAddress, tunnel, labels, acme, onlyOrchestrator);
+        return new Overrides(join, applications, adminAddress, tunnel, labels, onlyContainers, acme, onlyOrchestrator);
+    }
+
+    /** The same flags with or without {@code --only-containers}. */
+    public Overrides withOnlyContainers(boolean only) {
+        return new Overrides(join, applications, adminAddress, tunnel, docker, only, acme, onlyOrchestrator);
     }
 
     /** As {@link #parseJoin}, for {@code --acme}. */
@@ -108,8 +118,12 @@ public record Overrides(
         }
     }
 
-    /** The file and the environment with these values merged over them. */
-    Mapping over(ConfigSchema schema, Mapping lower) {
+    /**
+     * The file and the environment with these values merged over them.
+     *
+     * @param role decides whose sections the flags set; those of both roles if it is empty
+     */
+    Mapping over(ConfigSchema schema, Optional<Role> role, Mapping lower) {
         Mapping below = lower;
         Map<String, ConfigNode> values = new LinkedHashMap<>();
         adminAddress.ifPresent(address -> values.put(ScrimpSchema.ADMIN_ADDRESS.name(), Scalar.of(ADMIN, address)));
@@ -126,26 +140,33 @@ public record Overrides(
                     ScrimpSchema.PROVIDER_CONFIG.name(),
                     Mapping.of(JOIN, Map.of(ProviderSchema.ADDRESSES.name(), addresses)));
         }
-        Map<String, ConfigNode> balancer = valuesFor(schema.sections(Role.LOAD_BALANCER));
+        Map<String, ConfigNode> balancer = valuesFor(schema, Role.LOAD_BALANCER, role);
         if (!balancer.isEmpty()) {
             ValueOrigin origin = balancer.values().iterator().next().origin();
             values.put(ScrimpSchema.LOAD_BALANCER_CONFIG.name(), Mapping.of(origin, balancer));
         }
-        Map<String, ConfigNode> backend = valuesFor(schema.sections(Role.BACKEND));
+        Map<String, ConfigNode> backend = valuesFor(schema, Role.BACKEND, role);
         if (!applications.isEmpty()) {
             backend.put(ScrimpSchema.APPLICATIONS.name(), withApplicationsOf(below));
         }
         tunnel.ifPresent(mode -> backend.put(ScrimpSchema.TUNNEL.name(), Scalar.of(TUNNEL, mode)));
+        if (onlyContainers) {
+            backend.put(
+                    ScrimpSchema.ONLY_CONTAINERS.name(), Scalar.of(new ValueOrigin.Flag("--only-containers"), "true"));
+        }
         if (!backend.isEmpty()) {
             values.put(ScrimpSchema.BACKEND_CONFIG.name(), Mapping.of(applications.isEmpty() ? TUNNEL : APP, backend));
         }
         return LayerMerge.merge(schema, Mapping.of(ValueOrigin.DEFAULT, values), below);
     }
 
-    /** The values that the flags set in sections, by the names of the sections. */
-    private Map<String, ConfigNode> valuesFor(List<ConfigSection> sections) {
+    /** The values that the flags set in the sections of {@code owner}, by the names of the sections. */
+    private Map<String, ConfigNode> valuesFor(ConfigSchema schema, Role owner, Optional<Role> running) {
         Map<String, ConfigNode> values = new LinkedHashMap<>();
-        for (ConfigSection section : sections) {
+        if (running.orElse(owner) != owner) {
+            return values;
+        }
+        for (ConfigSection section : schema.sections(owner)) {
             section.fromFlags(this).ifPresent(keys -> values.put(section.key().name(), keys));
         }
         return values;

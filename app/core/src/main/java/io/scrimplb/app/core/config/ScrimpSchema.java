@@ -136,6 +136,13 @@ public final class ScrimpSchema {
             "applications",
             new ListType<>("applications", ApplicationSchema.APPLICATION),
             "Applications of this machine. scrimp reload applies changes.");
+    static final Key<Boolean> ONLY_CONTAINERS = Key.of(
+                    "only-containers",
+                    ScalarTypes.BOOLEAN,
+                    "Makes a backend ignore application-config-dir and applications, because the load balancer on its machine"
+                            + " serves them. It still has its containers, its --app flags and what scrimp add gave it. Load"
+                            + " balancers ignore this key.")
+            .defaultsTo("false");
     static final Key<Duration> BACKEND_DRAIN = Key.of(
                     "drain",
                     TimeoutSchema.TIMEOUT,
@@ -182,7 +189,7 @@ public final class ScrimpSchema {
     static ObjectType backendWith(List<Key<?>> sections) {
         List<Key<?>> keys = new ArrayList<>(List.of(APPLICATION_CONFIG_DIR, ALLOWED_DIRS, SleepSchema.ALLOWED_UNITS));
         keys.addAll(sections);
-        keys.addAll(List.of(TUNNEL, BACKEND_TIMEOUTS, APPLICATIONS));
+        keys.addAll(List.of(ONLY_CONTAINERS, TUNNEL, BACKEND_TIMEOUTS, APPLICATIONS));
         return new ObjectType(true, keys);
     }
 

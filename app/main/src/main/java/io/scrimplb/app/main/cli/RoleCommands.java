@@ -1,10 +1,8 @@
 package io.scrimplb.app.main.cli;
 
 import io.scrimplb.app.core.cli.CommandContext;
-import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
-import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.StaticBackendLimit;
 import io.scrimplb.app.core.config.TlsConfig;
@@ -24,6 +22,7 @@ record RoleCommands(CommandContext context) {
                 "Runs a load balancer. It needs no configuration file.",
                 "",
                 "Examples:  scrimp lb --app blog=3000,blog.example.com --acme me@example.com",
+                "           scrimp lb --docker --acme me@example.com",
                 "           scrimp lb -c /etc/scrimplb/scrimp.json",
                 "           scrimp lb --join INVITATION      (from 'scrimp invite --role lb')",
                 "           scrimp lb --replace");
@@ -32,26 +31,16 @@ record RoleCommands(CommandContext context) {
                         "An invitation, or another load balancer of the same cluster. Both then serve the same applications. Default port:"
                                 + " 9999. Repeatable")
                 .withApplications()
+                .withDocker()
+                .withNoDocker()
                 .withAcme()
                 .withAdminAddress();
-        OptionSpec docker = OptionSpec.builder("--docker")
-                .hidden(true)
-                .type(String.class)
-                .arity("0..1")
-                .fallbackValue("")
-                .build();
-        spec.addOption(docker);
         OptionSpec replace = OptionSpec.builder("--replace")
                 .description("Takes over from the load balancer that runs with the same state-dir, without losing a"
                         + " connection. If this one cannot start, the other one goes on")
                 .build();
         spec.addOption(replace);
         return CommandSpecs.runs(spec, () -> {
-            if (docker.getValue() != null) {
-                throw new CommandFailure(
-                        ExitCode.USAGE,
-                        "a load balancer faces the internet, so it never holds the socket of Docker; run 'scrimp backend --docker' beside it");
-            }
             context.roles().prepare();
             LoadedConfig config = context.loader().load(flags.request(Optional.of(Role.LOAD_BALANCER)));
             context.logWarnings(config);
@@ -79,6 +68,7 @@ record RoleCommands(CommandContext context) {
                 .withJoin("An invitation, or the address of a load balancer. Default port: 9999. Repeatable")
                 .withApplications()
                 .withDocker()
+                .withOnlyContainers()
                 .withTunnel()
                 .withAdminAddress();
         return CommandSpecs.runs(spec, () -> {

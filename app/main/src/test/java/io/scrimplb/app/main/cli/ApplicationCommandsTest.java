@@ -405,47 +405,45 @@ class ApplicationCommandsTest {
     }
 
     @Test
-    void whatBothRolesReadIsOfferedOnceAndPassesToTheLoadBalancerWhenTheBackendEnds() throws Exception {
+    void aBackendWithOnlyContainersLeavesTheFilesToTheLoadBalancer() throws Exception {
         Files.writeString(
                 apps.resolve("wiki.scrimp.yaml"), "{name: wiki, port: " + wiki + ", domains: a.test, paths: /wiki}");
-        await().until(() -> offeringWiki().equals(List.of(Role.LOAD_BALANCER)));
 
-        Backend backend = backend("application-config-dir: " + apps);
-        await().until(() -> offeringWiki().equals(List.of(Role.BACKEND)));
+        backend("only-containers: true, application-config-dir: " + apps + ", applications: [{name: wiki, port: 1}]");
 
-        backend.close();
-        await().until(() -> offeringWiki().equals(List.of(Role.LOAD_BALANCER)));
+        await().until(() -> balancer.status().registry().members().size() == 2
+                && balancer.status().settled()
+                && offeringWiki().contains(Role.LOAD_BALANCER));
+        assertThat(offeringWiki()).containsExactly(Role.LOAD_BALANCER);
     }
 
     @Test
-    void aDeployOutlastsABackendThatBeginsToReadTheSameFile() throws Exception {
-        int stopped = RefusingAddress.portForLater();
-        Path definition = apps.resolve("wiki.scrimp.yaml");
-        Files.writeString(definition, "{name: wiki, port: " + stopped + ", domains: a.test, paths: /wiki}");
-        await().until(() -> offeringWiki().equals(List.of(Role.LOAD_BALANCER)));
-        assertThat(scrimp("deploy", "wiki", "--to", "" + wiki)).startsWith("0 ");
+    void anApplicationThatBothRolesReadIsServedWithAndWithoutTheBackend() throws Exception {
+        Files.writeString(
+                apps.resolve("wiki.scrimp.yaml"), "{name: wiki, port: " + wiki + ", domains: a.test, paths: /wiki}");
+        await().until(() -> get("/wiki").equals("wiki"));
 
-        backend("application-config-dir: " + apps);
-        await().until(() -> offeringWiki().size() == 2);
-        await().until(() -> scrimp("status").contains("was deployed to " + wiki));
-        assertThat(get("/wiki")).isEqualTo("wiki");
+        Backend backend = backend("application-config-dir: " + apps);
+        await().until(() -> balancer.status().registry().members().size() == 2
+                && balancer.status().settled());
+        assertThat(List.of(get("/wiki"), get("/wiki"), get("/wiki"))).containsOnly("wiki");
 
-        Files.writeString(definition, "{name: wiki, port: " + wiki + ", domains: a.test, paths: /wiki}");
-        await().until(() -> offeringWiki().equals(List.of(Role.BACKEND)));
+        backend.close();
+        assertThat(List.of(get("/wiki"), get("/wiki"), get("/wiki"))).containsOnly("wiki");
     }
 
     @Test
     void theFlagsOfALoadBalancerAreExplained() throws Exception {
-        assertThat(scrimp("lb", "--docker"))
-                .startsWith("2 ")
-                .contains("scrimp backend --docker")
-                .hasLineCount(1);
+        assertThat(scrimp("lb", "--docker", "--no-docker")).startsWith("2 ").contains("contradict each other");
         assertThat(scrimp("config", "show", "--acme", "me@example.com"))
                 .contains("acme.agree-to-terms = true  # --acme");
+    }
 
+    @Test
+    void aLoadBalancerReadsItsDirectoryAlsoIfTheFileNamesTheRole() throws Exception {
         configure("lb: true");
-        assertThat(load(file, Role.LOAD_BALANCER).applicationDirectory()).isEmpty();
-        assertThat(scrimp("validate")).contains("application-config-dir has no effect");
+
+        assertThat(load(file, Role.LOAD_BALANCER).applicationDirectory()).isPresent();
     }
 
     private List<Role> offeringWiki() {
