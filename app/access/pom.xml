@@ -23,10 +23,6 @@
       <artifactId>jose4j</artifactId>
     </dependency>
     <dependency>
-      <groupId>at.favre.lib</groupId>
-      <artifactId>bcrypt</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.scrimplb</groupId>
       <artifactId>scrimp-core</artifactId>
       <version>${project.version}</version>

@@ -14,6 +14,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>at.favre.lib</groupId>
+      <artifactId>bcrypt</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.scrimplb</groupId>
       <artifactId>scrimp-model</artifactId>
       <version>${project.version}</version>

@@ -2,8 +2,10 @@ package io.scrimplb.app.agent;
 
 import io.scrimplb.app.agent.announce.HostedApplications;
 import io.scrimplb.app.agent.cli.ApplicationCommands;
+import io.scrimplb.app.agent.cli.DefinitionCommands;
 import io.scrimplb.app.agent.cli.DeployCommand;
 import io.scrimplb.app.agent.cli.DrainCommand;
+import io.scrimplb.app.agent.cli.MaintenanceCommand;
 import io.scrimplb.app.agent.cli.VersionCommands;
 import io.scrimplb.app.agent.config.DockerSchema;
 import io.scrimplb.app.core.cli.CommandContext;
@@ -25,13 +27,28 @@ public final class AgentModule implements FeatureModule {
 
     @Override
     public List<String> commandNames() {
-        return List.of("add", "remove", "reload", "deploy", "drain", "promote", "rollback");
+        return List.of(
+                "add",
+                "edit",
+                "list",
+                "show",
+                "maintenance",
+                "remove",
+                "reload",
+                "deploy",
+                "drain",
+                "promote",
+                "rollback");
     }
 
     @Override
     public CommandSpec command(String name, CommandContext context) {
         return switch (name) {
             case "add" -> new ApplicationCommands(context).add();
+            case "edit" -> new ApplicationCommands(context).edit();
+            case "list" -> new DefinitionCommands(context).list();
+            case "show" -> new DefinitionCommands(context).show();
+            case "maintenance" -> new MaintenanceCommand(context).spec();
             case "remove" -> new ApplicationCommands(context).remove();
             case "reload" -> new ApplicationCommands(context).reload();
             case "deploy" -> new DeployCommand(context).spec();

@@ -7,6 +7,7 @@ import io.scrimplb.app.core.cluster.RefusalReports;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.routing.balancer.BalancerCore;
 import io.scrimplb.app.routing.balancer.BalancerExtension;
 import io.scrimplb.app.routing.balancer.ClusterMembership;
@@ -74,6 +75,11 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     @Override
     public String readable(String text) {
         return hosted.local().withPaths(text);
+    }
+
+    @Override
+    public Optional<ValueOrigin> origin(String application) {
+        return hosted.announcer().origin(application);
     }
 
     @Override

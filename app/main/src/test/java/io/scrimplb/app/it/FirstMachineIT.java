@@ -1,5 +1,7 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.app.main.BuiltModules.FILES;
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static io.scrimplb.testing.Patience.NEVER;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -20,6 +22,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateFactory;
 import java.time.Duration;
@@ -113,6 +116,76 @@ class FirstMachineIT {
 
         wiki.close();
         machine.awaitLine("doctor", "FAULT.*wiki.*");
+    }
+
+    @Test
+    void eachEverydaySettingIsOneCommand() throws Exception {
+        serveBlog(application("blog"));
+        int echo = rig.closing(TestEndpoint.of((request, in, out) -> TestEndpoint.reply(out, request.target())))
+                .port();
+
+        machine.run("add", "wiki=http://127.0.0.1:" + echo + "," + HOST + "/wiki@" + port, "--strip-prefix");
+        assertThat(get("/wiki/page")).isEqualTo("/page");
+
+        machine.run("add", "wiki", "--header", "X-Frame-Options: DENY");
+        assertThat(HttpClientConnection.get(port, HOST, "/wiki/").headers()).containsEntry("x-frame-options", "DENY");
+
+        machine.run("maintenance", "wiki", "on", "--message", "Back soon");
+        assertThat(get("/wiki/page")).contains("Back soon");
+        machine.run("maintenance", "wiki", "off");
+        assertThat(get("/wiki/page")).isEqualTo("/page");
+
+        Scrimp asking = machine.start("add", "wiki", "--password", "anna");
+        asking.say("open sesame");
+        assertThat(asking.awaitExit()).as(asking::report).isZero();
+        assertThat(HttpClientConnection.get(port, HOST, "/wiki/").status()).isEqualTo(401);
+
+        machine.run("add", "wiki", "--allow", "192.0.2.0/24");
+        assertThat(HttpClientConnection.get(port, HOST, "/wiki/").status()).isEqualTo(403);
+
+        machine.run("add", "www=www.test@" + port, "--redirect", "https://example.com");
+        assertThat(HttpClientConnection.get(port, "www.test", "/a?b").headers())
+                .containsEntry("location", "https://example.com/a?b");
+    }
+
+    @Test
+    void aSinglePageApplicationIsOneCommand() throws Exception {
+        assumeModules(FILES);
+        serveBlog(application("blog"));
+        Path site = Files.createDirectory(directory.resolve("site"));
+        Files.writeString(site.resolve("index.html"), "page");
+
+        machine.run("add", "app=./site,app.test@" + port, "--spa");
+
+        assertThat(HttpClientConnection.get(port, "app.test", "/no/such/file").body())
+                .isEqualTo("page");
+    }
+
+    @Test
+    void editSavesOnlyAValidText() throws Exception {
+        serveBlog(application("blog"));
+        int first = application("first").port();
+        machine.run("add", "wiki=" + first + "," + HOST + "/wiki@" + port);
+
+        Scrimp broken = edit("wiki", "s/^port/prot/");
+        assertThat(broken.awaitExit()).as(broken::report).isEqualTo(3);
+        assertThat(String.join("\n", broken.stderr())).contains("wiki.yaml:1:1", "Your version is kept in");
+        assertThat(get("/wiki")).isEqualTo("first");
+
+        Scrimp valid = edit("wiki", "s/" + first + "/" + application("second").port() + " # moved/");
+        assertThat(valid.awaitExit()).as(valid::report).isZero();
+        assertThat(get("/wiki")).isEqualTo("second");
+        assertThat(directory.resolve("state/cluster/apps.d/wiki.yaml"))
+                .content()
+                .contains("# moved\n");
+    }
+
+    private Scrimp edit(String name, String sedScript) throws IOException {
+        return rig.scrimp("edit", name)
+                .in(directory)
+                .environment("STATE_DIRECTORY", directory.resolve("state").toString())
+                .environment("VISUAL", "sed -i '" + sedScript + "'")
+                .start();
     }
 
     @Test

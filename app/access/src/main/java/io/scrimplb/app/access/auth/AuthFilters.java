@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.auth;
 
+import io.scrimplb.app.core.config.Bcrypt;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.model.application.AuthGuardSpec;

@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.auth;
 
+import io.scrimplb.app.core.config.Bcrypt;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;

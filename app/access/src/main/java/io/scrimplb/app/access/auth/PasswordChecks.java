@@ -2,6 +2,7 @@ package io.scrimplb.app.access.auth;
 
 import io.scrimplb.app.access.auth.Passwords.Verdict;
 import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.app.core.config.Bcrypt;
 import io.scrimplb.app.core.metrics.Metrics.Descriptor;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.AuthSpec;

@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.auth;
 
+import io.scrimplb.app.core.config.Bcrypt;
 import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.model.application.AuthSpec;
 import java.net.InetAddress;

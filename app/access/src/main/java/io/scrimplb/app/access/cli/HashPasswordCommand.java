@@ -1,15 +1,10 @@
 package io.scrimplb.app.access.cli;
 
-import io.scrimplb.app.access.auth.Bcrypt;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.cli.Terminal;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.util.Arrays;
-import java.util.Optional;
+import io.scrimplb.app.core.cli.PasswordPrompt;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
@@ -38,48 +33,8 @@ public record HashPasswordCommand(CommandContext context) {
                         ExitCode.USAGE,
                         "other users could see a password among the arguments; run the command without it");
             }
-            byte[] password = password();
-            if (password.length == 0 || password.length > Bcrypt.MAX_PASSWORD_BYTES) {
-                throw new CommandFailure(
-                        ExitCode.USAGE,
-                        "the password is " + (password.length == 0 ? "empty" : "too long") + "; use 1 to "
-                                + Bcrypt.MAX_PASSWORD_BYTES + " bytes");
-            }
-            context.out().println(Bcrypt.hash(password));
+            context.out().println(new PasswordPrompt(context).hash("Password: "));
             return ExitCode.OK;
         });
-    }
-
-    private byte[] password() throws IOException {
-        Optional<Terminal.Modes> hidden = Terminal.hideInput();
-        if (hidden.isEmpty()) {
-            return line();
-        }
-        try (Terminal.Modes restored = hidden.get()) {
-            byte[] first = ask("Password: ");
-            if (!Arrays.equals(first, ask("Once more: "))) {
-                throw new CommandFailure("the two passwords differ; try again");
-            }
-            return first;
-        }
-    }
-
-    private byte[] ask(String prompt) throws IOException {
-        context.err().print(prompt);
-        context.err().flush();
-        byte[] typed = line();
-        context.err().println();
-        return typed;
-    }
-
-    /** Bytes, so that the locale of this process changes nothing. Reads little more than a password can have. */
-    private static byte[] line() throws IOException {
-        ByteArrayOutputStream line = new ByteArrayOutputStream();
-        for (int next = System.in.read(); next >= 0 && next != '\n' && line.size() < 1024; next = System.in.read()) {
-            if (next != '\r') {
-                line.write(next);
-            }
-        }
-        return line.toByteArray();
     }
 }

@@ -3,6 +3,7 @@ package io.scrimplb.app.access.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.access.auth.Passwords.Verdict;
+import io.scrimplb.app.core.config.Bcrypt;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.model.application.AuthSpec;

@@ -1,9 +1,11 @@
 package io.scrimplb.app.agent.announce;
 
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.routing.condition.ConditionReports;
 import io.scrimplb.app.routing.condition.DrainControl;
 import io.scrimplb.app.routing.condition.DrainStatus;
@@ -114,9 +116,14 @@ public final class Announcer implements Feature, MembershipEvents {
         return offered.current();
     }
 
-    /** Where an application of this process is defined, for people. Empty if there is none. May read files. */
-    public Optional<String> origin(String application) {
-        return source(application).map(source -> source.origin(application));
+    /** Where an application of this process is defined; empty if there is none. */
+    public Optional<ValueOrigin> origin(String application) {
+        return source(application).flatMap(source -> source.origin(application));
+    }
+
+    /** The endpoints of each application as its source defines them, by name. */
+    public Map<String, List<ApplicationDefinition>> defined() {
+        return offered.defined();
     }
 
     Optional<ApplicationSource> source(String application) {

@@ -1,11 +1,17 @@
 package io.scrimplb.app.agent.announce;
 
-import io.scrimplb.app.agent.config.DockerConfig;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.core.config.ApplicationFile;
 import io.scrimplb.app.core.config.ApplicationFlag;
 import io.scrimplb.app.core.config.LocalTarget;
+import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.Effects;
+import io.scrimplb.app.model.application.SleepConfig;
+import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
+import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.routing.local.server.HiddenHomes;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ClusterView;
@@ -17,23 +23,26 @@ import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.wire.ApplicationRules;
 import io.scrimplb.seed.io.Backoff;
+import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out {@code scrimp add} and {@code scrimp remove}. Only a load balancer knows the other applications, so one is asked before an
+ * Carries out {@code scrimp add}, {@code edit} and {@code remove} by changing application files. Only a load balancer knows the other applications, so one is asked before an
  * application is announced, and again until it serves it. Thread-safe; the methods block for some seconds.
  */
 public final class ApplicationChanges implements MembershipEvents {
@@ -56,23 +65,79 @@ public final class ApplicationChanges implements MembershipEvents {
      * What {@link #remove} would do.
      *
      * @param letsIn as {@link Placement#letsIn}
+     * @param change takes the application out of its file; empty if only its closed paths are reopened
      */
-    public record Removal(Effects effects, boolean letsIn) {}
+    public record Removal(Effects effects, boolean letsIn, Optional<Change> change) {}
 
-    private final Optional<AddedApplications> added;
+    /**
+     * A change of one application file that has not been saved yet.
+     *
+     * @param name the application that the person has named. The file may define others too
+     * @param before has no text if the application is new
+     * @param after is at another path if the application moves to the private directory
+     */
+    public record Change(String name, ApplicationFile before, ApplicationFile after) {
+        /** The first endpoint of each application that is new or different. */
+        List<ApplicationDefinition> changed() {
+            return after.applications().stream()
+                    .map(ApplicationDefinition::name)
+                    .distinct()
+                    .filter(each -> !after.endpoints(each).equals(before.endpoints(each)))
+                    .map(each -> after.endpoints(each).get(0))
+                    .toList();
+        }
+
+        /** The directories and sockets that an application gets by this change, including those whose options change. */
+        List<LocalTarget> newLocalTargets() {
+            return after.applications().stream()
+                    .filter(one -> before.endpoints(one.name()).stream()
+                            .noneMatch(old -> old.local().equals(one.local())))
+                    .flatMap(one -> one.local().stream())
+                    .toList();
+        }
+
+        /** Whether an application gets a directory, a socket or a systemd unit that it did not have. */
+        public boolean namesPathOrUnit() {
+            return !newLocalTargets().isEmpty()
+                    || after.applications().stream()
+                            .anyMatch(one -> unit(one).isPresent()
+                                    && before.endpoints(one.name()).stream()
+                                            .noneMatch(old -> unit(old).equals(unit(one))));
+        }
+
+        private static Optional<String> unit(ApplicationDefinition application) {
+            return application.sleep().flatMap(SleepConfig::unit);
+        }
+
+        /** The former target and routes of the application, if they change. */
+        public Optional<String> replaces() {
+            Optional<ApplicationFlag> next =
+                    after.endpoints(name).stream().findFirst().map(ApplicationFlag::of);
+            return before.endpoints(name).stream()
+                    .findFirst()
+                    .map(ApplicationFlag::of)
+                    .filter(former -> !next.equals(Optional.of(former)))
+                    .map(ApplicationFlag::text);
+        }
+    }
+
+    /**
+     * An application of this process.
+     *
+     * @param editable whether it is in an application file, which {@link #file} returns
+     */
+    public record Defined(List<ApplicationDefinition> endpoints, ValueOrigin origin, boolean editable) {}
+
+    private final ApplicationFiles files;
     private final Optional<Path> state;
     private final Announcer announcer;
     private final Supplier<Optional<Membership>> cluster;
     private final BlockingQueue<Placement> answers = new ArrayBlockingQueue<>(16);
     private long lastNumber;
 
-    /** @param added empty without a state directory */
     ApplicationChanges(
-            Optional<AddedApplications> added,
-            Optional<Path> state,
-            Announcer announcer,
-            Supplier<Optional<Membership>> cluster) {
-        this.added = added;
+            ApplicationFiles files, Optional<Path> state, Announcer announcer, Supplier<Optional<Membership>> cluster) {
+        this.files = files;
         this.state = state;
         this.announcer = announcer;
         this.cluster = cluster;
@@ -83,66 +148,172 @@ public final class ApplicationChanges implements MembershipEvents {
         var unused = answers.offer(placement);
     }
 
-    /** The applications of {@link #add}, by name. Never blocks for long. */
-    public Map<String, ApplicationFlag> added() {
-        return added.map(AddedApplications::offered).orElse(Map.of());
+    /** Returns the applications of this process, by name. Reads no file. */
+    public SortedMap<String, Defined> defined() {
+        SortedMap<String, Defined> all = new TreeMap<>();
+        announcer
+                .defined()
+                .forEach((name, endpoints) -> announcer
+                        .origin(name)
+                        .ifPresent(
+                                origin -> all.put(name, new Defined(endpoints, origin, files.defines(name, origin)))));
+        return all;
     }
 
     /**
-     * Checks whether {@link #add} may add an application, and tells what that would do.
+     * Returns the file that defines an application, even if it has a mistake at the moment; empty if this process has no such application.
      *
-     * @throws IllegalArgumentException if it is invalid
+     * @throws RefusedException if the application is not defined in an application file
      */
-    public synchronized Effects effectsOfAdding(ApplicationFlag flag) throws RefusedException {
-        ApplicationDefinition config = flag.toConfig();
-        Optional<String> fault = config.local().flatMap(this::fault);
-        if (fault.isPresent()) {
-            throw new RefusedException(fault.get());
+    public Optional<ApplicationFile> file(String name) throws RefusedException {
+        Optional<ValueOrigin> elsewhere = announcer.origin(name).filter(origin -> !files.defines(name, origin));
+        if (elsewhere.isPresent()) {
+            throw new RefusedException(whereToChange(elsewhere.get()));
         }
+        return files.find(name);
+    }
+
+    private static String whereToChange(ValueOrigin origin) {
+        if (origin instanceof ValueOrigin.Container) {
+            return "it is defined by the labels of " + origin + "; change them, or delete its containers";
+        }
+        if (origin instanceof ValueOrigin.InFile) {
+            return "it is defined in " + origin + "; change it there, and run: scrimp reload";
+        }
+        return "it is defined by " + origin + "; change that, and start Scrimp LB again";
+    }
+
+    /**
+     * Prepares a new application, or a change of the parts of an existing one that are given.
+     *
+     * @param settings as for {@link ApplicationFile#with}
+     * @throws IllegalArgumentException if the result is invalid, with one line for each mistake
+     */
+    public Change plan(ApplicationFlag flag, ObjectNode settings) throws RefusedException {
+        String name = ApplicationVersion.nameIn(flag.name());
+        Optional<ApplicationFile> present = file(name);
         try {
-            AddedApplications saved = saved();
-            ApplicationFlag before = saved.all().get(flag.name());
-            Optional<String> origin = announcer.origin(flag.name()).filter(place -> !place.equals(saved.name()));
-            if (origin.isPresent()) {
-                throw new RefusedException("an application of this name is defined by " + origin.get()
-                        + "; change it there, or choose another name");
+            if (present.isEmpty()) {
+                ApplicationFile created = files.create(flag, settings);
+                return checked(new Change(name, created.deleted(), created));
             }
-            if (flag.equals(before)) {
-                return Effects.NONE;
-            }
-            Effects effects = effects(ask(Inquiry.Question.ADDING, flag));
-            return before == null
-                    ? effects
-                    : new Effects(List.of(), List.of(flag.text() + " replaces " + before.text()), false).and(effects);
+            ApplicationFile before = valid(present.get(), name);
+            return checked(new Change(name, before, files.privateIfNecessary(before.with(flag, settings), name)));
         } catch (IOException e) {
-            throw new RefusedException(String.valueOf(e.getMessage()));
+            throw new RefusedException(IoErrorText.text(e));
+        } catch (UneditableException e) {
+            throw uneditable(name, e);
         }
     }
 
-    /** Adds an application for good, or replaces the added one of that name. Call {@link #effectsOfAdding} first. */
-    public synchronized Placement add(ApplicationFlag flag) throws RefusedException {
-        try {
-            AddedApplications saved = saved();
-            Optional<ApplicationFlag> before = Optional.ofNullable(saved.all().get(flag.name()));
-            boolean changes = !before.equals(Optional.of(flag));
-            if (changes) {
-                saved.set(flag.name(), Optional.of(flag));
+    /**
+     * Prepares a new text for the file of an application.
+     *
+     * @throws IllegalArgumentException if the text is invalid, with one line for each mistake
+     */
+    public Change plan(String name, ApplicationFile before, String text) {
+        return checked(new Change(name, before, before.withText(text)));
+    }
+
+    private static ApplicationFile valid(ApplicationFile file, String name) throws RefusedException {
+        if (file.endpoints(name).isEmpty()) {
+            throw new RefusedException(
+                    file.path() + " has a mistake; delete the file, or correct it with: scrimp edit " + name);
+        }
+        return file;
+    }
+
+    private static RefusedException uneditable(String name, UneditableException cause) {
+        return new RefusedException(
+                "its file cannot be changed, because " + cause.getMessage() + "; use: scrimp edit " + name);
+    }
+
+    private static Change checked(Change change) {
+        List<ConfigProblem> errors = change.after().errors();
+        if (!errors.isEmpty()) {
+            throw new IllegalArgumentException(
+                    errors.stream().map(ConfigProblem::toString).collect(Collectors.joining("\n")));
+        }
+        for (ApplicationDefinition former : change.before().applications()) {
+            if (change.after().endpoints(former.name()).isEmpty()) {
+                throw new IllegalArgumentException("the file would no longer define " + former.name()
+                        + "; keep that name, and use 'scrimp remove' to remove an application");
             }
-            try {
-                return withNotes(ask(Inquiry.Question.SERVING, flag), flag.name());
-            } catch (RefusedException e) {
-                if (changes) {
-                    saved.set(flag.name(), before);
+        }
+        if (change.after().applications().isEmpty()) {
+            throw new IllegalArgumentException("the file would define no application");
+        }
+        return change;
+    }
+
+    /** Checks whether {@link #apply} may make a change, and tells what that would do. */
+    public synchronized Effects effectsOf(Change change) throws RefusedException {
+        for (LocalTarget target : change.newLocalTargets()) {
+            Optional<String> fault = fault(target);
+            if (fault.isPresent()) {
+                throw new RefusedException(fault.get());
+            }
+        }
+        Effects all = Effects.NONE;
+        for (ApplicationDefinition application : change.changed()) {
+            Optional<ApplicationFile> home = file(application.name());
+            if (home.isPresent() && !home.get().path().equals(change.before().path())) {
+                throw new RefusedException(application.name() + " is already defined in "
+                        + home.get().path());
+            }
+            all = all.and(effects(ask(Inquiry.Question.ADDING, application)));
+        }
+        return all;
+    }
+
+    /**
+     * Saves a change, and waits until a load balancer serves it. If none does, restores the former file. Call {@link #effectsOf} first.
+     *
+     * @return where the named application is served
+     */
+    public synchronized Placement apply(Change change) throws RefusedException {
+        boolean changes = !change.after().text().equals(change.before().text());
+        if (changes) {
+            replace(change.before(), change.after(), change.name());
+        }
+        try {
+            ApplicationDefinition named = change.after().endpoints(change.name()).stream()
+                    .findFirst()
+                    .orElse(change.after().applications().get(0));
+            for (ApplicationDefinition other : change.changed()) {
+                if (!other.name().equals(named.name())) {
+                    var unused = ask(Inquiry.Question.SERVING, other);
                 }
+            }
+            return withNotes(ask(Inquiry.Question.SERVING, named), named.name());
+        } catch (RefusedException e) {
+            if (changes) {
+                replace(change.after(), change.before(), change.name());
+            }
+            throw e;
+        }
+    }
+
+    /** If the paths differ, writes the new file first, so that the application is never missing. */
+    private void replace(ApplicationFile old, ApplicationFile next, String name) throws RefusedException {
+        save(next, name);
+        if (!old.path().equals(next.path())) {
+            try {
+                save(old.deleted(), name);
+            } catch (RefusedException e) {
+                save(next.deleted(), name);
                 throw e;
             }
-        } catch (IOException e) {
-            throw new RefusedException(String.valueOf(e.getMessage()));
         }
     }
 
-    private AddedApplications saved() throws IOException {
-        return added.orElseThrow(() -> new IOException("this process has no state directory"));
+    private void save(ApplicationFile file, String name) throws RefusedException {
+        try {
+            files.save(file, name);
+        } catch (IOException e) {
+            throw new RefusedException("the running process cannot change " + file.path() + " (" + IoErrorText.text(e)
+                    + "); change the file yourself");
+        }
     }
 
     private static Effects effects(Placement answer) {
@@ -174,10 +345,10 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /** The question whether it is served is repeated until it is. */
-    private Placement ask(Inquiry.Question question, ApplicationFlag flag) throws RefusedException {
+    private Placement ask(Inquiry.Question question, ApplicationDefinition definition) throws RefusedException {
         // The load balancer looks only at the routes, and at a port that may be its own. A directory has no port yet,
         // and a host name no address.
-        Application wanted = flag.toConfig().application();
+        Application wanted = definition.application();
         Application application =
                 wanted.endpoint() == null && Objects.equals(wanted.listenPort(), wanted.applicationPort())
                         ? wanted
@@ -241,24 +412,38 @@ public final class ApplicationChanges implements MembershipEvents {
 
     /** What {@link #remove} would do; empty if this process has no application of that name, and no path is closed for it. */
     public synchronized Optional<Removal> previewRemoval(String name) throws RefusedException {
-        ApplicationFlag flag = added().get(name);
-        if (flag != null) {
-            return Optional.of(new Removal(effectsOfRemoving(flag), false));
-        }
-        if (canAskAbout(name)) {
-            Placement answer =
-                    ask(Inquiry.Question.REMOVING, Application.named(name).closed(0));
-            if (!answer.takesAway().isEmpty()) {
-                return Optional.of(new Removal(effects(answer), answer.letsIn()));
+        Optional<ApplicationFile> home = files.find(name);
+        Optional<ApplicationDefinition> definition =
+                home.flatMap(file -> file.endpoints(name).stream().findFirst());
+        try {
+            if (canAskAbout(name)) {
+                Placement answer =
+                        ask(Inquiry.Question.REMOVING, Application.named(name).closed(0));
+                // The status recommends this command for endpoints that were left out. Their file has to stay then.
+                if (!answer.takesAway().isEmpty() && (definition.isEmpty() || answer.letsIn())) {
+                    return Optional.of(new Removal(effects(answer), answer.letsIn(), Optional.empty()));
+                }
+            }
+        } catch (RefusedException silent) {
+            if (definition.isEmpty()) {
+                throw silent;
             }
         }
-        refuseIfDefined(name);
-        return Optional.empty();
+        if (definition.isEmpty() && file(name).isEmpty()) {
+            return Optional.empty();
+        }
+        ApplicationFile before = valid(home.orElseThrow(), name);
+        try {
+            Change change = new Change(name, before, before.without(name));
+            return Optional.of(new Removal(effectsOfRemoving(definition.orElseThrow()), false, Optional.of(change)));
+        } catch (UneditableException e) {
+            throw uneditable(name, e);
+        }
     }
 
-    private Effects effectsOfRemoving(ApplicationFlag flag) {
-        String name = flag.name();
-        Optional<String> origin = announcer.origin(name).filter(place -> !place.equals(AddedApplications.NAME));
+    private Effects effectsOfRemoving(ApplicationDefinition definition) {
+        String name = definition.name();
+        Optional<ValueOrigin> origin = announcer.origin(name).filter(place -> !files.defines(name, place));
         if (origin.isPresent()) {
             return new Effects(
                     List.of(name + " is still served, as " + origin.get() + " defines it"), List.of(), false);
@@ -266,7 +451,7 @@ public final class ApplicationChanges implements MembershipEvents {
         // An application can be removed also while no load balancer answers.
         Effects unknown = new Effects(List.of(name + " is no longer served from this machine"), List.of(), false);
         try {
-            Effects effects = canAskAbout(name) ? effects(ask(Inquiry.Question.REMOVING, flag)) : unknown;
+            Effects effects = canAskAbout(name) ? effects(ask(Inquiry.Question.REMOVING, definition)) : unknown;
             return effects.takesAway().isEmpty() ? unknown.and(effects) : effects;
         } catch (RefusedException silent) {
             return unknown;
@@ -285,47 +470,31 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Removes an application of {@link #add}, if there is one, and reopens the paths that are closed for that name.
+     * Carries out the result of {@link #previewRemoval}, and reopens the paths that are closed for that name.
      *
      * @return what a person should know about paths that may still be closed, one line each
      */
-    public synchronized List<String> remove(String name) throws RefusedException {
-        ApplicationFlag flag = added().get(name);
-        if (flag == null) {
+    public synchronized List<String> remove(String name, Removal removal) throws RefusedException {
+        Change change = removal.change().orElse(null);
+        if (change == null) {
             return ask(Inquiry.Question.REOPENING, Application.named(name).closed(0))
                     .notes();
         }
-        try {
-            saved().set(name, Optional.empty());
-        } catch (IOException e) {
-            throw new RefusedException(String.valueOf(e.getMessage()));
-        }
+        save(change.after(), name);
         if (announcer.origin(name).isPresent()) {
             return List.of();
         }
         List<String> unanswered = List.of(
                 "no load balancer answers; if the application was protected, its paths stay closed until you repeat this command");
         try {
-            return canAskAbout(name) ? ask(Inquiry.Question.REOPENING, flag).notes() : unanswered;
+            return canAskAbout(name)
+                    ? ask(
+                                    Inquiry.Question.REOPENING,
+                                    change.before().endpoints(name).get(0))
+                            .notes()
+                    : unanswered;
         } catch (RefusedException silent) {
             return unanswered;
         }
-    }
-
-    private void refuseIfDefined(String name) throws RefusedException {
-        Optional<String> origin = announcer.origin(name);
-        if (origin.isPresent()) {
-            throw new RefusedException("it is defined by " + origin.get() + "; " + howToRemove(origin.get()));
-        }
-    }
-
-    private static String howToRemove(String origin) {
-        if (origin.equals(DockerConfig.NAME)) {
-            return "delete its containers, or take their labels off";
-        }
-        if (origin.startsWith("--")) {
-            return "start the process without that flag";
-        }
-        return origin.contains(".scrimp.") ? "remove it there" : "remove it there, and run: scrimp reload";
     }
 }

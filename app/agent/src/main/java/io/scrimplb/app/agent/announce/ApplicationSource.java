@@ -2,6 +2,7 @@ package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.agent.deploy.Service;
 import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.model.schema.ValueOrigin;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,10 +44,8 @@ public interface ApplicationSource extends AutoCloseable {
     /** For people, and the subject of its problems: the key or command that fills it, such as {@code application-config-dir}. */
     String name();
 
-    /** Where one of its applications is defined, for people. May read files. */
-    default String origin(String application) {
-        return name();
-    }
+    /** Where one of its applications is defined; empty if the source no longer has it. Does not block. */
+    Optional<ValueOrigin> origin(String application);
 
     /** @param consumer gets the contents at the start and after each change, on any thread, one call at a time */
     void start(Consumer<Contents> consumer);

@@ -3,6 +3,7 @@ package io.scrimplb.app.agent.announce;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.model.schema.ValueOrigin;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -23,8 +24,8 @@ final class ConfiguredApplications implements ApplicationSource {
     }
 
     @Override
-    public String origin(String application) {
-        return loaded.originOf(application).map(ValueOrigin::toString).orElse(name());
+    public Optional<ValueOrigin> origin(String application) {
+        return loaded.originOf(application);
     }
 
     boolean isFlag(String application) {

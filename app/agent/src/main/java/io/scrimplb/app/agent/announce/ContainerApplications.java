@@ -3,13 +3,17 @@ package io.scrimplb.app.agent.announce;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerWatcher;
 import io.scrimplb.app.agent.deploy.Service;
+import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.membership.TunnelMode;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
 /** The applications of the containers of Docker or Podman. Thread-safe. */
 final class ContainerApplications implements ApplicationSource {
     private final ContainerWatcher watcher;
+    private volatile List<ApplicationDefinition> current = List.of();
 
     ContainerApplications(DockerConfig config, TunnelMode tunnel) {
         this.watcher = new ContainerWatcher(config, System.getenv(), tunnel != TunnelMode.OFF);
@@ -22,7 +26,19 @@ final class ContainerApplications implements ApplicationSource {
 
     @Override
     public void start(Consumer<Contents> consumer) {
-        watcher.start((applications, problems) -> consumer.accept(new Contents(applications, problems)));
+        watcher.start((applications, problems) -> {
+            current = applications;
+            consumer.accept(new Contents(applications, problems));
+        });
+    }
+
+    @Override
+    public Optional<ValueOrigin> origin(String application) {
+        return current.stream()
+                .filter(one ->
+                        one.name().equals(application) && !one.application().isClosed())
+                .findFirst()
+                .map(one -> new ValueOrigin.Container(one.application().endpointName()));
     }
 
     @Override

@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * The applications of {@code application-config-dir}. One that vanishes stays for a moment, because its file may be rewritten or renamed.
+ * The applications of a directory such as {@code application-config-dir}. One that vanishes stays for a moment, because its file may be rewritten or renamed.
  * It stays longer if a new error appears meanwhile, because it may be in that file now. Thread-safe.
  */
 final class DirectoryApplications implements ApplicationSource {
@@ -44,9 +44,12 @@ final class DirectoryApplications implements ApplicationSource {
     private final Worker worker;
     private volatile Optional<ApplicationDirectoryWatcher> watcher = Optional.empty();
 
-    // Guarded by this.
+    private volatile Consumer<Contents> consumer = contents -> {};
+
+    // Changed only under the lock of this.
     private final Map<String, Vanished> vanished = new TreeMap<>();
-    private ApplicationDirectory.Reading last = new ApplicationDirectory.Reading(List.of(), List.of(), List.of());
+    private volatile ApplicationDirectory.Reading last =
+            new ApplicationDirectory.Reading(List.of(), List.of(), List.of());
 
     DirectoryApplications(ApplicationDirectory directory, Optional<SavedStates> files, Worker worker) {
         this.files = files;
@@ -60,16 +63,33 @@ final class DirectoryApplications implements ApplicationSource {
     }
 
     @Override
-    public String origin(String application) {
-        return directory
-                .originOf(application)
-                .map(ValueOrigin::toString)
-                .orElse(directory.path().toString());
+    public Optional<ValueOrigin> origin(String application) {
+        return Optional.ofNullable(last.files().get(application))
+                .map(file -> new ValueOrigin.InFile(file.toString(), 0, 0));
+    }
+
+    ApplicationDirectory directory() {
+        return directory;
     }
 
     @Override
-    public void start(Consumer<Contents> consumer) {
-        watcher = Optional.of(ApplicationDirectoryWatcher.start(directory, files, reading -> read(reading, consumer)));
+    public void start(Consumer<Contents> to) {
+        consumer = to;
+        watcher = Optional.of(ApplicationDirectoryWatcher.start(directory, files, reading -> read(reading, to)));
+    }
+
+    boolean isStarted() {
+        return watcher.isPresent();
+    }
+
+    /** Reads the directory at once, after this process has changed a file. If the application has gone from it, that was intended. */
+    void changed(String application) {
+        watcher.ifPresent(ApplicationDirectoryWatcher::scanNow);
+        synchronized (this) {
+            if (vanished.remove(application) != null) {
+                handOver(consumer);
+            }
+        }
     }
 
     synchronized void read(ApplicationDirectory.Reading reading, Consumer<Contents> consumer) {

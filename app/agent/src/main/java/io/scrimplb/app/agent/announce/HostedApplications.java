@@ -73,13 +73,13 @@ public final class HostedApplications {
         List<ApplicationSource> sources = new ArrayList<>();
         this.configured = new ConfiguredApplications(loaded);
         // It starts first, so that a flag whose place a file has taken is never in force.
-        loaded.applicationDirectory()
-                .ifPresent(directory ->
-                        sources.add(new DirectoryApplications(directory, files, Worker.named("removed-files"))));
+        Optional<DirectoryApplications> directory = loaded.applicationDirectory()
+                .map(path -> new DirectoryApplications(path, files, Worker.named("removed-files")));
+        directory.ifPresent(sources::add);
         sources.add(configured);
-        Optional<AddedApplications> added =
-                files.map(own -> new AddedApplications(own, Worker.named("added-applications")));
-        added.ifPresent(sources::add);
+        var applicationFiles = new ApplicationFiles(
+                directory, configured, files, config.backend().allowedUnits());
+        sources.add(applicationFiles);
 
         DockerConfig.of(config, role).ifPresent(docker -> sources.add(new ContainerApplications(docker, tunnel)));
 
@@ -94,7 +94,7 @@ public final class HostedApplications {
                 tunnel);
         offered.flags(configured::isFlag);
         this.announcer = new Announcer(sources, offered, audience, addresses, local, tunnels::isInUse);
-        this.changes = new ApplicationChanges(added, state, announcer, audience::membership);
+        this.changes = new ApplicationChanges(applicationFiles, state, announcer, audience::membership);
         var host = new DeployHost(offered, announcer, addresses, local);
         this.deploys = new Deploys(
                 host,

@@ -192,9 +192,6 @@ final class OfferedApplications {
                 String first = origins.computeIfAbsent(application.name(), unused -> name);
                 if (first.equals(name)) {
                     all.add(application);
-                } else if (name.equals(AddedApplications.NAME)) {
-                    warnings.add(definedTwice(
-                            application.name(), first, name, "run 'scrimp remove " + application.name() + "'"));
                 } else if (first.equals(Subject.APPLICATION_FILE) && isFlag.test(application.name()) && isFirst(name)) {
                     warnings.add(
                             definedTwice(application.name(), first, "--app", "start the process without that flag"));

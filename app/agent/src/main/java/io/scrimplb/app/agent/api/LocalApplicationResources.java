@@ -2,42 +2,84 @@ package io.scrimplb.app.agent.api;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.announce.ApplicationChanges;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.RequestRefusedException;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.api.Confirmation;
+import io.scrimplb.app.core.config.ApplicationFile;
 import io.scrimplb.app.core.config.ApplicationFlag;
 import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.membership.Placement;
+import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonTrees;
-import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code /api/v1/local-applications}: adds and removes applications of the machine on which the process runs. Whoever may do so can publish
+ * {@code /api/v1/local-applications}: adds, changes and removes applications of the machine on which the process runs. Whoever may do so can publish
  * any of its ports, so a token of the cluster is not enough. Thread-safe.
  */
 public final class LocalApplicationResources {
     public static final String PATH = "/api/v1/local-applications";
 
     private static final Logger log = LoggerFactory.getLogger(LocalApplicationResources.class);
+    private static final Reply UNKNOWN = Reply.text(404, "this process has no application of that name");
+
     private static final Reply FORBIDDEN = Reply.text(
             403,
-            "only the user of this process and root may add and remove its applications; run the command on its machine as one of them, log in with the link of 'scrimp console', or send the admin-token");
+            "only the user of this process and root may change its applications; run the command on its machine as one of them, log in with the link of 'scrimp console', or send the admin-token");
 
-    /** @param replaces the earlier definition of the application, if it was different */
+    /**
+     * An application in the list.
+     *
+     * @param application its target and its routes, in the form of {@code --app}
+     * @param editable whether it is defined in an application file, which this resource can change
+     */
+    public record Listed(
+            String name,
+            String application,
+            List<String> routes,
+            List<String> targets,
+            String definedIn,
+            boolean editable) {}
+
+    /** The list of all applications of this process. */
+    public record Listing(List<Listed> applications) {}
+
+    /**
+     * The file of an application.
+     *
+     * @param keys those of the application itself; absent if the file has a mistake
+     */
+    public record Definition(String name, String definedIn, String text, Optional<JsonNode> keys, String revision) {}
+
+    /**
+     * Adds an application, or changes the parts that are given.
+     *
+     * @param application as for {@link ApplicationFlag#parseChange}
+     * @param settings further keys; null removes one
+     * @param revision if present, the change is refused unless the file still has this revision
+     */
+    public record AddRequest(String application, Optional<ObjectNode> settings, Optional<String> revision) {}
+
+    /** Replaces the text of an application's file. {@code revision} is as in {@link AddRequest}. */
+    public record EditRequest(String text, Optional<String> revision) {}
+
+    /** @param replaces the earlier target and routes of the application, if they were different */
     public record Added(
             Optional<String> replaces,
             @JsonUnwrapped Confirmation.Report effects,
             List<String> urls,
-            List<String> notes) {}
+            List<String> notes,
+            String definedIn) {}
 
     /** @param letIn whether the application stays, and only its endpoints that were left out are let in */
     public record Removed(
@@ -55,45 +97,111 @@ public final class LocalApplicationResources {
         return List.of(
                 new Resource("GET", PATH, Access.READ, request -> resources.list()),
                 new Resource("POST", PATH, Access.OPERATE, resources::add),
+                new Resource("GET", PATH + "/{name}", Access.OPERATE, resources::show),
+                new Resource("PUT", PATH + "/{name}", Access.OPERATE, resources::edit),
                 new Resource("DELETE", PATH + "/{name}", Access.OPERATE, resources::remove));
     }
 
     private Reply list() {
-        ObjectNode answer = json.createObjectNode();
-        ArrayNode all = answer.putArray("applications");
-        changes.added()
-                .forEach((name, flag) -> all.addObject().put("name", name).put("application", flag.text()));
-        return Reply.jsonLine(200, answer);
+        List<Listed> all = new ArrayList<>();
+        changes.defined().forEach((name, defined) -> {
+            List<ApplicationFlag> endpoints =
+                    defined.endpoints().stream().map(ApplicationFlag::of).toList();
+            List<String> targets = endpoints.stream()
+                    .map(ApplicationFlag::target)
+                    .filter(target -> !target.isEmpty())
+                    .toList();
+            ApplicationFlag first = endpoints.get(0);
+            all.add(new Listed(
+                    name,
+                    first.text(),
+                    first.routes(),
+                    targets,
+                    defined.origin().toString(),
+                    defined.editable()));
+        });
+        return Reply.jsonLine(200, new Listing(all));
     }
 
-    /** One change at a time, so that none comes between another one and its preview. */
-    private synchronized Reply add(AdminRequest request) throws IOException {
+    /** Needs the same rights as a change, because the file may contain password hashes. */
+    private Reply show(AdminRequest request) throws RequestRefusedException {
+        String name = request.variable("name");
+        return answer(request, () -> {
+            ApplicationFile file = changes.file(name).orElse(null);
+            if (file == null) {
+                return UNKNOWN;
+            }
+            return Reply.json(
+                    200, new Definition(name, file.path().toString(), file.text(), file.keys(name), file.revision()));
+        });
+    }
+
+    private Reply add(AdminRequest request) throws RequestRefusedException {
+        return answer(request, () -> {
+            AddRequest wanted = body(request, AddRequest.class, "{\"application\": \"NAME=PORT,DOMAIN\"}");
+            ApplicationFlag flag = ApplicationFlag.parseChange(wanted.application());
+            return save(
+                    request,
+                    changes.plan(flag, wanted.settings().orElseGet(json::createObjectNode)),
+                    wanted.revision());
+        });
+    }
+
+    private Reply edit(AdminRequest request) throws RequestRefusedException {
+        String name = request.variable("name");
+        return answer(request, () -> {
+            EditRequest wanted = body(request, EditRequest.class, "{\"text\": \"port: 3000\"}");
+            ApplicationFile file = changes.file(name).orElse(null);
+            return file == null ? UNKNOWN : save(request, changes.plan(name, file, wanted.text()), wanted.revision());
+        });
+    }
+
+    private <T> T body(AdminRequest request, Class<T> type, String example) throws RequestRefusedException {
+        try {
+            return JsonBinding.STANDARD.fromTree(json.readTree(request.text()), type);
+        } catch (JsonProcessingException e) {
+            throw new RequestRefusedException(400, "the body is not JSON; send " + example);
+        }
+    }
+
+    private Reply save(AdminRequest request, ApplicationChanges.Change change, Optional<String> revision)
+            throws ApplicationChanges.RefusedException {
+        if (change.namesPathOrUnit() && !request.caller().isAtSocket()) {
+            return Reply.text(
+                    403,
+                    "a directory, socket or unit can be set only on the machine itself; run scrimp add or scrimp edit there, as the user of the process or with sudo");
+        }
+        if (revision.filter(seen -> !seen.equals(change.before().revision())).isPresent()) {
+            return Reply.text(412, "somebody has changed " + change.before().path() + " in the meantime");
+        }
+        Effects effects = changes.effectsOf(change);
+        if (Confirmation.isDryRun(request)) {
+            return Reply.jsonLine(200, Confirmation.preview(effects, change.replaces()));
+        }
+        Optional<Reply> unconfirmed = Confirmation.refusal(request, effects);
+        if (unconfirmed.isPresent()) {
+            return unconfirmed.get();
+        }
+        Placement served = changes.apply(change);
+        String path = change.after().path().toString();
+        log.info("{} has saved the application {} in {}", request.caller().name(), change.name(), path);
+        return Reply.json(
+                200,
+                new Added(change.replaces(), Confirmation.Report.of(effects), served.urls(), served.notes(), path));
+    }
+
+    @FunctionalInterface
+    private interface Action {
+        Reply run() throws ApplicationChanges.RefusedException, RequestRefusedException;
+    }
+
+    /** Runs one action at a time, so that no change comes between another one and its preview. */
+    private synchronized Reply answer(AdminRequest request, Action action) throws RequestRefusedException {
         if (!request.caller().ownsProcess()) {
             return FORBIDDEN;
         }
         try {
-            ApplicationFlag flag = ApplicationFlag.parse(
-                    json.readTree(request.text()).path("application").asText());
-            if (flag.toConfig().local().isPresent() && !request.caller().isAtSocket()) {
-                return Reply.text(
-                        403,
-                        "a directory or socket can be added only on the machine itself; run scrimp add there, as the user of the process or with sudo");
-            }
-            Effects effects = changes.effectsOfAdding(flag);
-            Optional<String> replaces = Optional.ofNullable(changes.added().get(flag.name()))
-                    .filter(before -> !before.equals(flag))
-                    .map(ApplicationFlag::text);
-            Optional<Reply> unsaved = Confirmation.isDryRun(request)
-                    ? Optional.of(Reply.jsonLine(200, Confirmation.preview(effects, replaces)))
-                    : Confirmation.refusal(request, effects);
-            if (unsaved.isPresent()) {
-                return unsaved.get();
-            }
-            Placement served = changes.add(flag);
-            log.info("{} has added the application {}", request.caller().name(), flag.text());
-            return Reply.json(200, new Added(replaces, Confirmation.Report.of(effects), served.urls(), served.notes()));
-        } catch (JsonProcessingException e) {
-            return Reply.text(400, "the body is not JSON; send {\"application\": \"NAME=PORT,DOMAIN\"}");
+            return action.run();
         } catch (IllegalArgumentException e) {
             return Reply.text(422, String.valueOf(e.getMessage()));
         } catch (ApplicationChanges.RefusedException e) {
@@ -101,15 +209,12 @@ public final class LocalApplicationResources {
         }
     }
 
-    private synchronized Reply remove(AdminRequest request) {
-        if (!request.caller().ownsProcess()) {
-            return FORBIDDEN;
-        }
+    private Reply remove(AdminRequest request) throws RequestRefusedException {
         String name = request.variable("name");
-        try {
+        return answer(request, () -> {
             ApplicationChanges.Removal removal = changes.previewRemoval(name).orElse(null);
             if (removal == null) {
-                return Reply.text(404, "this process has no application of that name");
+                return UNKNOWN;
             }
             Effects effects = removal.effects();
             Optional<Reply> unsaved = Confirmation.isDryRun(request)
@@ -118,13 +223,11 @@ public final class LocalApplicationResources {
             if (unsaved.isPresent()) {
                 return unsaved.get();
             }
-            List<String> notes = changes.remove(name);
+            List<String> notes = changes.remove(name, removal);
             String done = removal.letsIn() ? "let in the endpoints that were left out of" : "removed";
             log.info("{} has {} the application {}", request.caller().name(), done, name);
             String message = removal.letsIn() ? "let in" : "removed";
             return Reply.jsonLine(200, new Removed(message, removal.letsIn(), Confirmation.Report.of(effects), notes));
-        } catch (ApplicationChanges.RefusedException e) {
-            return Reply.text(409, String.valueOf(e.getMessage()));
-        }
+        });
     }
 }

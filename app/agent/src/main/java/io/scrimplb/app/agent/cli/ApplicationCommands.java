@@ -1,8 +1,12 @@
 package io.scrimplb.app.agent.cli;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.api.LocalApplicationResources;
+import io.scrimplb.app.agent.api.LocalApplicationResources.AddRequest;
 import io.scrimplb.app.agent.api.LocalApplicationResources.Added;
+import io.scrimplb.app.agent.api.LocalApplicationResources.Definition;
+import io.scrimplb.app.agent.api.LocalApplicationResources.EditRequest;
 import io.scrimplb.app.agent.api.LocalApplicationResources.Removed;
 import io.scrimplb.app.core.api.Confirmation.Preview;
 import io.scrimplb.app.core.api.ReloadResource;
@@ -16,63 +20,162 @@ import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.ProcessSearch;
 import io.scrimplb.app.core.config.ApplicationFlag;
 import io.scrimplb.app.core.config.ConfigException;
+import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
-/** {@code scrimp add}, {@code remove} and {@code reload}: the commands that change what the processes of this machine offer. */
+/** {@code scrimp add}, {@code edit}, {@code remove} and {@code reload}: the commands that change what the processes of this machine offer. */
 public record ApplicationCommands(CommandContext context) {
     /** The process asks a load balancer twice, and writes a file. */
     private static final Duration ANSWER = Duration.ofSeconds(40);
 
     private static final int NOT_FOUND = 404;
     private static final int CONFLICT = 409;
+    private static final int OUTDATED = 412;
     private static final int INVALID = 422;
     private static final String YES = "Does not ask about what the change takes away";
 
     public CommandSpec add() {
         CommandSpec spec = CommandSpecs.create(
                 "add",
-                "Adds an application of this machine. It stays after a restart.",
+                "Adds an application of this machine, or changes one.",
                 "",
                 "Examples:  scrimp add blog=3000,blog.example.com",
-                "           scrimp add wiki=8082,example.com/wiki",
-                "           scrimp add site=/var/www/site,example.com",
+                "           scrimp add blog --password anna",
+                "           scrimp add wiki=8082,example.com/wiki --strip-prefix",
+                "           scrimp add app=/srv/app,app.example.com --spa",
+                "           scrimp add www=www.example.com --redirect https://example.com",
                 "",
-                "It asks the load balancer of this machine, or else the backend. Exit code 0",
-                "means that the application is served, 1 that it was not added. If it would take",
-                "a domain, path or port from another application, or replace one, it asks first.");
+                "The application gets a file in apps.d. For an existing name, only what you give",
+                "is changed. Exit code 0 means that the application is served, and 1 that nothing",
+                "has changed. It asks first if a domain, a path or a protection would be lost.");
+        AddOptions options = new AddOptions(spec, context);
         BooleanSupplier yes = CommandSpecs.flag(spec, YES, "-y", "--yes");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec written = argument(spec, ConfigFlags.APPLICATION, ConfigFlags.TARGET);
         return CommandSpecs.runs(spec, () -> {
             ApplicationFlag flag = parse(written.getValue());
-            ProcessSearch search = search(flags);
-            AdminClient process = search.one().orElseThrow();
-            String body = JsonNodeFactory.instance
-                    .objectNode()
-                    .put("application", flag.text())
-                    .toString();
-            String refused = flag.name() + " is not added: ";
+            String name = ApplicationVersion.nameIn(flag.name());
+            AdminClient process = search(flags).one().orElseThrow();
+            String refused = name + " is not added: ";
+            Optional<Definition> present = definition(process, name, refused);
+            if (present.isEmpty() && flag.target().isEmpty() && !options.redirects()) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "this machine has no application " + name + "; for a new one, write " + name
+                                + "=PORT,DOMAIN. 'scrimp list' shows where the others are defined");
+            }
+            ObjectNode settings =
+                    options.settings(flag, present.flatMap(Definition::keys).orElse(MissingNode.getInstance()));
+            var request = new AddRequest(flag.text(), Optional.of(settings), present.map(Definition::revision));
+            refused = present.isEmpty() ? refused : name + " is not changed: ";
             AdminClient.Reply reply = change(
-                    process, new Change("POST", LocalApplicationResources.PATH, body, refused), yes.getAsBoolean());
+                    process,
+                    new Change("POST", LocalApplicationResources.PATH, body(request), refused),
+                    yes.getAsBoolean());
             if (!reply.ok()) {
                 throw failure(process, reply, refused);
             }
-            Added added = ProcessApi.bind(reply.json(), Added.class);
-            context.out().println(flag.name() + " is served at " + String.join(", ", added.urls()));
-            printNotes(added.effects().takesAway());
-            printNotes(added.notes());
+            printServed(name, reply);
             return ExitCode.OK;
         });
+    }
+
+    public CommandSpec edit() {
+        CommandSpec spec = CommandSpecs.create(
+                "edit",
+                "Opens the file of an application in your editor.",
+                "",
+                "Example:  scrimp edit blog",
+                "",
+                "It uses $VISUAL or $EDITOR, and checks your changes before it saves them. Exit",
+                "code 3 means that they have a mistake; the application then stays as it was.");
+        BooleanSupplier yes = CommandSpecs.flag(spec, YES, "-y", "--yes");
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
+        PositionalParamSpec named = argument(spec, "NAME", "The application");
+        return CommandSpecs.runs(spec, () -> {
+            String name = QuotedText.line(named.getValue());
+            String refused = name + " is not changed: ";
+            ProcessSearch search = search(flags);
+            for (AdminClient process : search.all()) {
+                Optional<Definition> definition = definition(process, name, refused);
+                if (definition.isPresent()) {
+                    return edit(process, definition.get(), refused, yes.getAsBoolean());
+                }
+            }
+            throw DefinitionCommands.notHere(search, name);
+        });
+    }
+
+    private int edit(AdminClient process, Definition definition, String refused, boolean confirmed) throws IOException {
+        String name = definition.name();
+        Draft draft = new Draft(definition.definedIn(), definition.text());
+        while (true) {
+            String text = draft.edit();
+            if (text.equals(definition.text())) {
+                draft.discard();
+                context.out().println(name + " is unchanged");
+                return ExitCode.OK;
+            }
+            String request = body(new EditRequest(text, Optional.of(definition.revision())));
+            try {
+                AdminClient.Reply reply = change(process, new Change("PUT", path(name), request, refused), confirmed);
+                if (reply.ok()) {
+                    draft.discard();
+                    printServed(name, reply);
+                    return ExitCode.OK;
+                }
+                if (reply.status() != INVALID) {
+                    throw failure(process, reply, refused);
+                }
+                context.err().println(reply.text());
+                if (!context.interactive().getAsBoolean() || !context.confirms("Edit it again?")) {
+                    throw new CommandFailure(ExitCode.CONFIGURATION, refused + "it stays as it was");
+                }
+            } catch (CommandFailure failure) {
+                context.err().println("Your version is kept in " + draft.path());
+                throw failure;
+            }
+        }
+    }
+
+    /** Returns the file of an application; empty if the process has no application of that name. */
+    private static Optional<Definition> definition(AdminClient process, String name, String refused)
+            throws IOException {
+        AdminClient.Reply reply = send(process, "GET", path(name), "");
+        if (!reply.ok() && reply.status() != NOT_FOUND) {
+            throw failure(process, reply, refused);
+        }
+        // Not reply.json(), which makes strings safe for a terminal. The text has to stay exactly as it is.
+        return reply.ok()
+                ? Optional.of(ProcessApi.bind(new JsonTrees().readTree(reply.body()), Definition.class))
+                : Optional.empty();
+    }
+
+    private static String path(String name) {
+        return LocalApplicationResources.PATH + "/" + ProcessApi.encoded(name);
+    }
+
+    private static String body(Record request) {
+        return JsonBinding.STANDARD.toTree(request).toString();
+    }
+
+    private void printServed(String name, AdminClient.Reply reply) throws IOException {
+        Added added = ProcessApi.bind(reply.json(), Added.class);
+        context.out().println(name + " is served at " + String.join(", ", added.urls()));
+        printNotes(added.effects().takesAway());
+        printNotes(added.notes());
+        context.hint("It is defined in " + added.definedIn());
     }
 
     /** @param refused the beginning of the message if it is not made */
@@ -89,7 +192,7 @@ public record ApplicationCommands(CommandContext context) {
         }
         Preview preview = ProcessApi.bind(tried.json(), Preview.class);
         List<String> losses = new ArrayList<>();
-        if (preview.replaces().isPresent()) {
+        if (preview.replaces().isPresent() && !preview.effects().takesAway().isEmpty()) {
             losses.add("it replaces " + preview.replaces().get());
         } else if (!preview.effects().needsConfirmation()) {
             return send(process, change.method(), change.path(), change.body());
@@ -111,9 +214,7 @@ public record ApplicationCommands(CommandContext context) {
 
     private static ApplicationFlag parse(String text) {
         try {
-            ApplicationFlag flag = ApplicationFlag.parse(text);
-            var unused = flag.toConfig();
-            return flag;
+            return ApplicationFlag.parseChange(text);
         } catch (IllegalArgumentException e) {
             throw new CommandFailure(ExitCode.USAGE, CommandSpecs.oneLine(e));
         }
@@ -122,7 +223,7 @@ public record ApplicationCommands(CommandContext context) {
     public CommandSpec remove() {
         CommandSpec spec = CommandSpecs.create(
                 "remove",
-                "Removes an application of 'scrimp add', or reopens closed paths.",
+                "Removes an application and its file, or reopens closed paths.",
                 "",
                 "Example:  scrimp remove wiki",
                 "",
@@ -135,11 +236,12 @@ public record ApplicationCommands(CommandContext context) {
         PositionalParamSpec named = argument(spec, "NAME", "The application");
         return CommandSpecs.runs(spec, () -> {
             String name = QuotedText.line(named.getValue());
-            String target = LocalApplicationResources.PATH + "/" + URLEncoder.encode(name, StandardCharsets.UTF_8);
+            String target = path(name);
             List<Removed> removed = new ArrayList<>();
             List<String> elsewhere = new ArrayList<>();
             String refused = name + " is not removed: ";
-            for (AdminClient process : search(flags).all()) {
+            ProcessSearch search = search(flags);
+            for (AdminClient process : search.all()) {
                 AdminClient.Reply reply =
                         change(process, new Change("DELETE", target, "", refused), yes.getAsBoolean());
                 if (reply.status() == CONFLICT && !removed.isEmpty()) {
@@ -152,8 +254,7 @@ public record ApplicationCommands(CommandContext context) {
                 }
             }
             if (removed.isEmpty()) {
-                throw new CommandFailure("this machine has no application " + name
-                        + "; scrimp status shows which machine or static backend offers it");
+                throw DefinitionCommands.notHere(search, name);
             }
             boolean letIn = removed.stream().allMatch(Removed::letIn);
             context.out()
@@ -209,8 +310,12 @@ public record ApplicationCommands(CommandContext context) {
         return argument;
     }
 
-    /** Has found a process. */
     private ProcessSearch search(ConfigFlags flags) throws ConfigException {
+        return search(context, flags);
+    }
+
+    /** Finds the processes of this machine, and fails if there is none. */
+    static ProcessSearch search(CommandContext context, ConfigFlags flags) throws ConfigException {
         ProcessSearch search = ProcessSearch.of(context.locate(flags));
         if (search.all().isEmpty()) {
             throw new CommandFailure("no load balancer or backend answers at " + search.places()
@@ -229,7 +334,7 @@ public record ApplicationCommands(CommandContext context) {
     }
 
     private static CommandFailure failure(AdminClient process, AdminClient.Reply reply, String what) {
-        boolean explained = reply.status() == CONFLICT || reply.status() == INVALID;
+        boolean explained = reply.status() == CONFLICT || reply.status() == OUTDATED || reply.status() == INVALID;
         return new CommandFailure(what + (explained ? reply.text() : process.refusal(reply)));
     }
 }

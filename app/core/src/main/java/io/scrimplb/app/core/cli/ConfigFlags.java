@@ -16,7 +16,7 @@ import picocli.CommandLine.ParameterException;
 public final class ConfigFlags {
     public static final String APPLICATION = "NAME=TARGET[,DOMAIN[/PATH]]...";
     public static final String TARGET =
-            "TARGET is a port of this machine, HOST:PORT, a directory that begins with / or ./, or unix:PATH. Add /tcp, /udp, /https, /h2c or /tls after a port for another protocol than http, and @PORT to choose the port that clients use at the load balancer";
+            "TARGET is a port of this machine, HOST:PORT, a URL, a directory that begins with / or ./, or unix:PATH. Add /tcp, /udp, /https, /h2c or /tls after a port for another protocol than http, and @PORT to choose the port that clients use at the load balancer";
 
     private final CommandSpec command;
     private final OptionSpec file;

@@ -14,25 +14,28 @@ import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
- * A directory of application files: {@code *.scrimp.json} and {@code *.scrimp.yaml}, each with one application or a
- * list of them. Ignores files whose name starts with a dot, because editors and tools use such names for unfinished
- * files.
+ * A directory of application files. Each {@code *.yaml}, {@code *.yml} or {@code *.json} file holds one application or a list of them, and
+ * its name is the default for theirs. Files whose name starts with a dot are ignored, because editors and tools use such names for unfinished
+ * files. So is a configuration file such as {@code scrimp.json}.
  *
  * <p>People who may write to the directory may deploy applications, but may not read everything that this process can
  * read. So the files cannot use environment variables or links to other places (see {@link ContainedFile}), and of a
@@ -67,8 +70,13 @@ public final class ApplicationDirectory {
      * @param allowedUnits the systemd services that they may name
      */
     public ApplicationDirectory(Path directory, List<Path> allowedDirs, List<String> allowedUnits) {
+        this(directory, AllowedDirs.of(allowedDirs), allowedUnits);
+    }
+
+    /** As the other constructor. {@link AllowedDirs#ANY} is only for a directory that nobody but the user of this process can write. */
+    public ApplicationDirectory(Path directory, AllowedDirs allowed, List<String> allowedUnits) {
         this.allowedUnits = List.copyOf(allowedUnits);
-        this.allowed = AllowedDirs.of(allowedDirs);
+        this.allowed = allowed;
         this.directory = directory;
     }
 
@@ -80,14 +88,17 @@ public final class ApplicationDirectory {
      * @param warnings warnings, one line each
      * @param outdated the applications that go on although their file has a problem, by that file
      * @param closed the routes of the definitions that were skipped, as in {@link ApplicationDefinition#closed}
+     * @param files the file that defines each application, by the application's name
      */
     public record Reading(
             List<ApplicationDefinition> applications,
             List<ConfigProblem> problems,
             List<String> warnings,
             Map<String, List<String>> outdated,
-            List<ApplicationDefinition> closed) {
+            List<ApplicationDefinition> closed,
+            Map<String, Path> files) {
         public Reading {
+            files = Map.copyOf(files);
             closed = List.copyOf(closed);
             applications = List.copyOf(applications);
             problems = List.copyOf(problems);
@@ -96,7 +107,7 @@ public final class ApplicationDirectory {
         }
 
         public Reading(List<ApplicationDefinition> applications, List<ConfigProblem> problems, List<String> warnings) {
-            this(applications, problems, warnings, Map.of(), List.of());
+            this(applications, problems, warnings, Map.of(), List.of(), Map.of());
         }
 
         /** The problems that may hide an application. */
@@ -110,7 +121,7 @@ public final class ApplicationDirectory {
     /**
      * The content of one file. Has no applications if there are other problems than missing error pages.
      *
-     * @param text what the applications were read from; empty if there are none
+     * @param text what was read; empty if the file could not be read
      * @param named other files that it names and that were read
      * @param closed the routes that can be made out of an invalid file
      */
@@ -122,6 +133,10 @@ public final class ApplicationDirectory {
             List<ConfigProblem> problems,
             List<String> warnings,
             List<ApplicationDefinition> closed) {
+        static FileReading empty(Path file) {
+            return new FileReading(file, "", List.of(), List.of(), List.of(), List.of(), List.of());
+        }
+
         FileReading withoutText() {
             return new FileReading(file, "", named, applications, problems, warnings, closed);
         }
@@ -159,36 +174,60 @@ public final class ApplicationDirectory {
     /**
      * The files in the directory, by name.
      *
-     * @param warnings warnings about ignored files that look like application files
      * @param complete false if the directory exists but could not be listed, so that files may be missing here
      * @param identity differs if another directory takes the place of this one; empty if there is none
      */
-    record Listing(
-            Map<String, Path> files,
-            List<ConfigProblem> problems,
-            List<String> warnings,
-            boolean complete,
-            String identity) {}
+    record Listing(Map<String, Path> files, List<ConfigProblem> problems, boolean complete, String identity) {}
 
-    private static final List<String> ENDINGS = List.of(".json", ".yaml", ".yml");
-    /** The part of a file name before {@code .json} or {@code .yaml}. */
-    private static final String MARK = ".scrimp";
+    /** Matches the name of an application file. Its group is the default name of the applications, without an optional {@code .scrimp}. */
+    private static final Pattern FILE_NAME =
+            Pattern.compile("(?!scrimp\\.[a-z]+$)([^.].*?)(?:\\.scrimp)?\\.(?:json|ya?ml)", Pattern.DOTALL);
 
     /** Reads all files. Skips invalid ones and reports them as problems. */
     public Reading read() {
         Listing listing = list();
         List<FileReading> readings =
                 listing.files().values().stream().map(this::read).toList();
-        return combine(readings, listing.problems(), listing.warnings());
+        return combine(readings, listing.problems());
     }
 
-    /** Where a valid file defines an application. Reads the files. */
-    public Optional<ValueOrigin> originOf(String name) {
-        return list().files().values().stream()
-                .flatMap(file -> read(file).applications().stream())
-                .filter(one -> one.application().name().equals(name))
-                .map(Located::origin)
-                .findFirst();
+    /**
+     * Finds the file that defines an application. Without a valid one, returns an invalid file that seems to be meant for it. Reads all files.
+     */
+    public Optional<ApplicationFile> find(String name) {
+        Optional<ApplicationFile> invalid = Optional.empty();
+        for (Path path : list().files().values()) {
+            FileReading reading = read(path);
+            if (reading.applications().stream()
+                    .anyMatch(one -> one.application().name().equals(name))) {
+                return Optional.of(new ApplicationFile(this, reading));
+            }
+            boolean meant = defaultName(path).equals(Optional.of(name))
+                    || reading.closed().stream().anyMatch(one -> one.name().equals(name));
+            if (invalid.isEmpty()
+                    && meant
+                    && reading.applications().isEmpty()
+                    && !reading.problems().isEmpty()) {
+                invalid = Optional.of(new ApplicationFile(this, reading));
+            }
+        }
+        return invalid;
+    }
+
+    /** Returns a file for a new application, under a name that is not in use. It is empty, and does not exist yet. */
+    public ApplicationFile create(String name) {
+        String stem = defaultName(Path.of(name + ".yaml")).isPresent() ? name : "application-" + name;
+        Path path = directory.resolve(stem + ".yaml");
+        for (int number = 2; Files.exists(path, LinkOption.NOFOLLOW_LINKS); number++) {
+            path = directory.resolve(stem + "_" + number + ".yaml");
+        }
+        return new ApplicationFile(this, FileReading.empty(path));
+    }
+
+    /** The name of the applications in a file that do not have one of their own; empty if the file is not an application file. */
+    static Optional<String> defaultName(Path file) {
+        Matcher name = FILE_NAME.matcher(String.valueOf(file.getFileName()));
+        return name.matches() ? Optional.of(name.group(1)) : Optional.empty();
     }
 
     public Path path() {
@@ -201,16 +240,12 @@ public final class ApplicationDirectory {
         ValueOrigin origin = new ValueOrigin.InFile(directory.toString(), 0, 0);
         if (!Files.exists(directory)) {
             problems.add(origin, "", "no such directory; it is read as soon as it exists");
-            return new Listing(files, problems.list(), List.of(), true, "");
+            return new Listing(files, problems.list(), true, "");
         }
         boolean complete = false;
-        SortedSet<String> misnamed = new TreeSet<>();
-        try (DirectoryStream<Path> stream = Files.newDirectoryStream(directory, ApplicationDirectory::isDocument)) {
+        try (DirectoryStream<Path> stream =
+                Files.newDirectoryStream(directory, file -> defaultName(file).isPresent())) {
             for (Path file : stream) {
-                if (!isCandidate(file)) {
-                    misnamed.add(file.toString());
-                    continue;
-                }
                 if (files.size() == MAX_FILES) {
                     problems.add(origin, "", "contains more than " + MAX_FILES + " files; the others are ignored");
                     break;
@@ -229,7 +264,7 @@ public final class ApplicationDirectory {
                             ? SourceFile.reason(directory.resolve("."), failed)
                             : "is not a directory");
         }
-        return new Listing(files, problems.list(), misnamedWarnings(misnamed), complete, identity(directory));
+        return new Listing(files, problems.list(), complete, identity(directory));
     }
 
     /** Keeps the first files by name, so that the result is always the same. */
@@ -271,25 +306,31 @@ public final class ApplicationDirectory {
 
     /** As if the file had this text. */
     FileReading read(Path file, String text) {
-        return read(file, Optional.of(text), new ProblemList());
+        ProblemList problems = new ProblemList();
+        if (text.getBytes(StandardCharsets.UTF_8).length > MAX_FILE_BYTES) {
+            problems.add(new ValueOrigin.InFile(file.toString(), 0, 0), "", SourceFile.tooLarge(MAX_FILE_BYTES));
+            return read(file, Optional.empty(), problems);
+        }
+        return read(file, Optional.of(text), problems);
     }
 
     private FileReading read(Path file, Optional<String> source, ProblemList problems) {
         String name = file.toString();
+        String defaultName = defaultName(file).orElseThrow();
         List<Values> decoded = new ArrayList<>();
         InlinedFiles inlined = InlinedFiles.within(directory, problems);
         source.flatMap(text -> new DocumentParser(name, problems).parse(text, DocumentParser.isYaml(name)))
                 .map(node -> Substitution.withoutEnvironment(problems).apply(node))
                 .map(inlined::apply)
-                .ifPresent(root -> decode(root, new SchemaReader(problems, ApplicationDirectory::typeOf), decoded));
+                .ifPresent(root ->
+                        decode(root, defaultName, new SchemaReader(problems, ApplicationDirectory::typeOf), decoded));
         new ConfigChecks(problems).checkApplications(decoded);
         decoded.forEach(values -> LocalTargetSchema.checkAllowed(values, allowed, problems));
         decoded.forEach(values -> SleepSchema.checkAllowed(values, allowedUnits, problems));
         if (!problems.isEmpty()) {
-            String fileName = String.valueOf(file.getFileName());
-            List<ApplicationDefinition> closed = UnreadableDefinitions.in(
-                    source.orElse(""), DocumentParser.isYaml(name), fileName.replaceFirst("\\.scrimp\\.[a-z]+$", ""));
-            return new FileReading(file, "", List.of(), List.of(), problems.list(), List.of(), closed);
+            List<ApplicationDefinition> closed =
+                    UnreadableDefinitions.in(source.orElse(""), DocumentParser.isYaml(name), defaultName);
+            return new FileReading(file, source.orElse(""), List.of(), List.of(), problems.list(), List.of(), closed);
         }
         List<String> warnings = new ArrayList<>();
         List<Located> located = new ArrayList<>();
@@ -306,14 +347,14 @@ public final class ApplicationDirectory {
     }
 
     /** If two files have different applications with the same name, the first file wins. */
-    static Reading combine(
-            Collection<FileReading> readings, List<ConfigProblem> listingProblems, List<String> listingNotes) {
+    static Reading combine(Collection<FileReading> readings, List<ConfigProblem> listingProblems) {
         List<ConfigProblem> problems = new ArrayList<>(listingProblems);
-        List<String> warnings = new ArrayList<>(listingNotes);
+        List<String> warnings = new ArrayList<>();
         List<ApplicationDefinition> applications = new ArrayList<>();
         Map<String, List<Located>> byName = new HashMap<>();
         Map<String, List<String>> outdated = new HashMap<>();
         List<ApplicationDefinition> closed = new ArrayList<>();
+        Map<String, Path> files = new HashMap<>();
         for (FileReading reading : readings) {
             closed.addAll(reading.closed());
             if (!reading.problems().isEmpty() && !reading.applications().isEmpty()) {
@@ -327,6 +368,7 @@ public final class ApplicationDirectory {
             problems.addAll(reading.problems());
             warnings.addAll(reading.warnings());
             for (Located located : reading.applications()) {
+                files.putIfAbsent(located.application().name(), reading.file());
                 located.joinTo(byName)
                         .ifPresentOrElse(
                                 why -> {
@@ -342,7 +384,8 @@ public final class ApplicationDirectory {
                 ProblemList.shortened(problems),
                 warnings.subList(0, Math.min(warnings.size(), MAX_NOTES)),
                 outdated,
-                closed);
+                closed,
+                files);
     }
 
     /** Reads {@code ca} files with less detailed error messages. */
@@ -350,35 +393,23 @@ public final class ApplicationDirectory {
         return key.name().equals(ApplicationSchema.CA.name()) ? PemTypes.GUARDED_AUTHORITIES : key.type();
     }
 
-    private static void decode(ConfigNode root, SchemaReader reader, List<Values> decoded) {
+    private static void decode(ConfigNode root, String defaultName, SchemaReader reader, List<Values> decoded) {
         List<ConfigNode> nodes = root instanceof Sequence sequence ? sequence.elements() : List.of(root);
         for (int i = 0; i < nodes.size(); i++) {
             String path = root instanceof Sequence ? "[" + i + "]" : "";
-            Optional<Values> values = reader.read(ApplicationSchema.APPLICATION, nodes.get(i), path);
+            Optional<Values> values =
+                    reader.read(ApplicationSchema.APPLICATION, named(nodes.get(i), defaultName), path);
             values.ifPresent(decoded::add);
         }
     }
 
-    private static boolean isCandidate(Path file) {
-        String name = String.valueOf(file.getFileName());
-        return ENDINGS.stream().anyMatch(ending -> name.endsWith(MARK + ending));
-    }
-
-    /** Includes files without {@code .scrimp} in their name, which get a warning. */
-    private static boolean isDocument(Path file) {
-        String name = String.valueOf(file.getFileName());
-        return !name.startsWith(".") && ENDINGS.stream().anyMatch(name::endsWith);
-    }
-
-    /** One line for all files such as {@code wiki.json}, because they may belong to another program. */
-    private static List<String> misnamedWarnings(SortedSet<String> files) {
-        if (files.isEmpty()) {
-            return List.of();
+    private static ConfigNode named(ConfigNode node, String defaultName) {
+        if (!(node instanceof ConfigNode.Mapping application)) {
+            return node;
         }
-        // The first by name, so that the line does not change.
-        String first = files.first();
-        String others = files.size() == 1 ? "" : " (and " + (files.size() - 1) + " more)";
-        return List.of(QuotedText.printable(first) + " is ignored" + others
-                + ": the name of an application file must end in " + MARK + first.substring(first.lastIndexOf('.')));
+        Map<String, ConfigNode.Entry> entries = new LinkedHashMap<>(application.entries());
+        ConfigNode name = ConfigNode.Scalar.of(application.origin(), defaultName);
+        entries.putIfAbsent(ApplicationSchema.NAME.name(), new ConfigNode.Entry(application.origin(), name));
+        return new ConfigNode.Mapping(application.origin(), entries);
     }
 }

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * operating system, and a scan every second for network file systems and containers, which do not report all events.
  *
  * <p>The consumer gets the first reading on the thread that calls {@link #start}, before that returns. It gets all
- * others on the watcher's own daemon thread, one at a time. The watcher does not log problems; they are in the reading.
+ * others on the watcher's own daemon thread or in {@link #scanNow}, one at a time. The watcher does not log problems; they are in the reading.
  */
 public final class ApplicationDirectoryWatcher implements AutoCloseable {
     /** Time between two scans if there is no event. */
@@ -49,7 +49,7 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
 
     private ApplicationDirectoryWatcher(
             ApplicationDirectory directory, Optional<SavedStates> files, Consumer<Reading> consumer) {
-        this.lastValid = files.map(LastValidFiles::new);
+        this.lastValid = files.map(states -> new LastValidFiles(states, directory));
         this.directory = directory;
         this.scan = new DirectoryScan(
                 directory,
@@ -84,13 +84,22 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
 
     /** If the consumer fails, it gets the same reading again after the next scan. */
     private void poll() {
-        lastValid.ifPresent(files -> files.save(scan.validTexts()));
+        saveValidTexts();
         try {
             await();
             register();
         } catch (InterruptedException | ClosedWatchServiceException closed) {
             return;
         }
+        scanNow();
+    }
+
+    private synchronized void saveValidTexts() {
+        lastValid.ifPresent(files -> files.save(scan.validTexts()));
+    }
+
+    /** Scans the directory on the calling thread. When this returns, the consumer has got the changes that were made before. */
+    public synchronized void scanNow() {
         Reading reading = scan.scan();
         if (!reading.equals(last)) {
             consumer.accept(reading);
@@ -99,7 +108,10 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
     }
 
     private void await() throws InterruptedException {
-        Duration pause = scan.isUnsettled() ? RESCAN_UNSETTLED : RESCAN;
+        Duration pause;
+        synchronized (this) {
+            pause = scan.isUnsettled() ? RESCAN_UNSETTLED : RESCAN;
+        }
         if (events.isEmpty()) {
             TimeUnit.MILLISECONDS.sleep(pause.toMillis());
             return;

@@ -14,20 +14,26 @@ import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationProtocol;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The value of {@code --app} and {@code scrimp add}: {@code NAME=PORT[/PROTOCOL][@LISTEN-PORT][,DOMAIN[/PATH]...]}, such as {@code db=5432/tcp@8500}.
  * The listen port may also follow a domain, as in {@code blog=8081,blog.example.com@8443}. {@code HOST:PORT} may stand in place of the port. A
- * directory that begins with {@code /} or {@code ./}, or {@code unix:PATH}, may stand in place of port and protocol.
+ * directory that begins with {@code /} or {@code ./}, or {@code unix:PATH}, may stand in place of port and protocol, and so may a URL such as
+ * {@code https://nas.lan:5001}.
  *
- * @param target the port, {@code HOST:PORT}, an absolute directory, or {@code unix:PATH}
+ * @param target the port, {@code HOST:PORT}, a URL with its port, an absolute directory, or {@code unix:PATH}; empty only after {@link #parseChange}
  * @param protocol empty for the default, http
  * @param listenPort empty if the load balancer chooses it
  * @param paths the same on all domains; empty for all paths
@@ -39,21 +45,43 @@ public record ApplicationFlag(
         Optional<Integer> listenPort,
         List<String> domains,
         List<String> paths) {
+    private static final Pattern URL = Pattern.compile("([a-z0-9]+)://([^/]*?)(:[0-9]+)?(/.*)?");
+
     public ApplicationFlag {
         domains = List.copyOf(domains);
         paths = List.copyOf(paths);
     }
 
+    /** Returns the target and the routes of an endpoint. */
+    public static ApplicationFlag of(ApplicationDefinition endpoint) {
+        Application application = endpoint.application();
+        boolean hasTarget = endpoint.local().isPresent() || application.hasPort();
+        return new ApplicationFlag(
+                endpoint.name(),
+                hasTarget ? ApplicationTarget.of(endpoint) : "",
+                Optional.of(application.protocol()).filter(protocol -> protocol != ApplicationProtocol.HTTP),
+                Optional.ofNullable(application.listenPort()),
+                application.domains(),
+                application.paths().equals(List.of("/")) ? List.of() : application.paths());
+    }
+
     /** The text that {@link #parse} turns into the same, in any working directory. */
     public String text() {
         StringBuilder text = new StringBuilder(name + "=" + target);
-        protocol.ifPresent(named -> text.append('/').append(ConfigNames.of(named)));
+        protocol.filter(named -> !URL.matcher(target).matches())
+                .ifPresent(named -> text.append('/').append(ConfigNames.of(named)));
         listenPort.ifPresent(port -> text.append('@').append(port));
-        for (String domain : domains.isEmpty() && !paths.isEmpty() ? List.of("") : domains) {
-            (paths.isEmpty() ? List.of("") : paths)
-                    .forEach(path -> text.append(',').append(domain).append(path));
-        }
+        routes().forEach(route -> text.append(',').append(route));
         return text.toString();
+    }
+
+    /** Each domain with each path, such as {@code example.com/wiki}. Empty if the application gets all requests. */
+    public List<String> routes() {
+        List<String> routes = new ArrayList<>();
+        for (String domain : domains.isEmpty() && !paths.isEmpty() ? List.of("") : domains) {
+            (paths.isEmpty() ? List.of("") : paths).forEach(path -> routes.add(domain + path));
+        }
+        return routes;
     }
 
     /**
@@ -79,6 +107,22 @@ public record ApplicationFlag(
      * @throws IllegalArgumentException if it is invalid; the message is one line
      */
     public static ApplicationFlag parse(String text) {
+        return parse(text, true);
+    }
+
+    /**
+     * Parses the argument of {@code scrimp add}. It may lack the target, as in {@code www=www.example.com}, or consist of the name alone.
+     *
+     * @throws IllegalArgumentException if it is invalid; the message is one line
+     */
+    public static ApplicationFlag parseChange(String text) {
+        String whole = text.contains("=") ? text : text + "=";
+        // A host without a port is not a target, so it must be the first domain.
+        return parse(
+                whole.replaceFirst("^([^=]*=)(?=(?!\\./)[^,:/@]*[^,:/@0-9][^,:]*(,|$))(?![0-9]+[/@])", "$1,"), false);
+    }
+
+    private static ApplicationFlag parse(String text, boolean needsTarget) {
         int equals = text.indexOf('=');
         if (equals < 0) {
             throw new IllegalArgumentException(
@@ -87,7 +131,7 @@ public record ApplicationFlag(
         }
         try {
             String name = ScalarTypes.NAME.parse(text.substring(0, equals));
-            return new Parts(name, text.substring(equals + 1).split(",", -1)).flag();
+            return new Parts(name, text.substring(equals + 1).split(",", -1)).flag(needsTarget);
         } catch (BadValueException bad) {
             throw new IllegalArgumentException(bad.reason(), bad);
         }
@@ -96,10 +140,22 @@ public record ApplicationFlag(
     Mapping toNode(ValueOrigin origin) {
         Map<String, ConfigNode> values = new LinkedHashMap<>();
         values.put(ApplicationSchema.NAME.name(), Scalar.of(origin, name));
-        Key<?> key = target.startsWith("/")
-                ? LocalTargetSchema.FILES
-                : target.contains(":") ? LocalTargetSchema.ADDRESS : ApplicationSchema.APPLICATION_PORT;
-        values.put(key.name(), Scalar.of(origin, target));
+        Matcher url = URL.matcher(target);
+        if (url.matches()) {
+            values.put(LocalTargetSchema.ADDRESS.name(), Scalar.of(origin, url.group(2) + url.group(3)));
+            if (url.group(1).equals("https") && url.group(2).matches(".*[a-z][\\w-]*")) {
+                // As with any other client of this URL, the certificate has to be for its host, and not for our domain.
+                ConfigNode host = Scalar.of(origin, url.group(2));
+                values.put(
+                        ApplicationSchema.BACKEND_TLS.name(),
+                        Mapping.of(origin, Map.of(ApplicationSchema.SERVER_NAME.name(), host)));
+            }
+        } else if (!target.isEmpty()) {
+            Key<?> key = target.startsWith("/")
+                    ? LocalTargetSchema.FILES
+                    : target.contains(":") ? LocalTargetSchema.ADDRESS : ApplicationSchema.APPLICATION_PORT;
+            values.put(key.name(), Scalar.of(origin, target));
+        }
         protocol.ifPresent(
                 named -> values.put(ApplicationSchema.PROTOCOL.name(), Scalar.of(origin, ConfigNames.of(named))));
         listenPort.ifPresent(
@@ -122,8 +178,15 @@ public record ApplicationFlag(
             this.parts = parts;
         }
 
-        ApplicationFlag flag() throws BadValueException {
+        ApplicationFlag flag(boolean needsTarget) throws BadValueException {
             String target = withoutListenPort(parts[0].strip());
+            Matcher url = URL.matcher(target);
+            if (url.matches()) {
+                return withRoutes(normalised(url), Optional.of(ApplicationSchema.PROTOCOL_NAME.parse(url.group(1))));
+            }
+            if (target.isEmpty() && !needsTarget) {
+                return withRoutes("", Optional.empty());
+            }
             if (target.startsWith("./")) {
                 target = ScalarTypes.FILE
                         .parse(target)
@@ -142,6 +205,22 @@ public record ApplicationFlag(
             Optional<ApplicationProtocol> protocol = slash < 0
                     ? Optional.empty()
                     : Optional.of(ApplicationSchema.PROTOCOL_NAME.parse(target.substring(slash + 1)));
+            return withRoutes(port, protocol);
+        }
+
+        /** Returns a URL with its port and without a path. */
+        private static String normalised(Matcher url) throws BadValueException {
+            if (url.group(4) != null && !url.group(4).equals("/")) {
+                throw new BadValueException("a target cannot have a path; leave out " + QuotedText.quote(url.group(4))
+                        + ", and add the filter rewrite with 'scrimp edit'");
+            }
+            String usualPort = Map.of("http", ":80", "https", ":443").getOrDefault(url.group(1), "");
+            String address = url.group(2) + Objects.requireNonNullElse(url.group(3), usualPort);
+            return url.group(1) + "://" + NetworkTypes.HOST_PORT.parse(address);
+        }
+
+        private ApplicationFlag withRoutes(String port, Optional<ApplicationProtocol> protocol)
+                throws BadValueException {
             Map<String, Set<String>> routes = new LinkedHashMap<>();
             for (int i = 1; i < parts.length; i++) {
                 String part = parts[i].strip();

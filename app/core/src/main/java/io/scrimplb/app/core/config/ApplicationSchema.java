@@ -30,7 +30,7 @@ final class ApplicationSchema {
     static final Key<String> NAME = Key.of(
                     "name",
                     ScalarTypes.NAME,
-                    "Name of the application. Backends that announce the same name share its requests. So do entries with the same name, domains and paths.")
+                    "Name of the application. In application-config-dir, the default is the name of the file. Backends that announce the same name share its requests. So do entries with the same name, domains and paths.")
             .mandatory();
     static final Key<Integer> LISTEN_PORT = Key.of(
             "listen-port",
@@ -151,6 +151,13 @@ final class ApplicationSchema {
             LocalTargetSchema.FILES,
             SleepSchema.SLEEP_AFTER,
             SleepSchema.UNIT);
+
+    /** The type of an application as its file has it, where the name of the file is the default for its name. */
+    static ObjectType inFile() {
+        List<Key<?>> keys = new ArrayList<>(APPLICATION.keys());
+        keys.set(keys.indexOf(NAME), NAME.optional());
+        return new ObjectType(false, keys);
+    }
 
     /** The type of an application that has all common keys. */
     static ObjectType withCommon(Key<?>... first) {

@@ -84,7 +84,7 @@ final class DirectoryScan {
             Instant since = missingSince.filter(start -> !start.isAfter(now)).orElse(now);
             missingSince = Optional.of(since);
             boolean brief = Duration.between(since, now).compareTo(MISSING_GRACE) < 0;
-            return combined(brief ? List.of() : List.of(missing(listing)), List.of());
+            return combined(brief ? List.of() : List.of(missing(listing)));
         }
         missingSince = Optional.empty();
         // If the directory cannot be listed, all files stay.
@@ -97,9 +97,7 @@ final class DirectoryScan {
         beforeRestart = Map.of();
         // Kept if the directory cannot be listed: it may be a network share that leaves an empty directory behind.
         identity = listing.complete() ? listing.identity() : identity;
-        return combined(
-                listing.complete() || !hasApplications() ? listing.problems() : withHint(listing.problems()),
-                listing.warnings());
+        return combined(listing.complete() || !hasApplications() ? listing.problems() : withHint(listing.problems()));
     }
 
     /** Their applications stay, but not over a restart. */
@@ -117,10 +115,10 @@ final class DirectoryScan {
         }
     }
 
-    private Reading combined(List<ConfigProblem> listingProblems, List<String> warnings) {
+    private Reading combined(List<ConfigProblem> listingProblems) {
         List<FileReading> inForce = new ArrayList<>();
         known.values().forEach(entry -> inForce.add(entry.inForce()));
-        return ApplicationDirectory.combine(inForce, listingProblems, warnings);
+        return ApplicationDirectory.combine(inForce, listingProblems);
     }
 
     /** Whether the directory is missing, or an empty one has taken its place. */
@@ -139,9 +137,9 @@ final class DirectoryScan {
     private ConfigProblem missing(Listing listing) {
         return problem(
                 listing.identity().isEmpty()
-                        ? "is missing; its applications stay until it is back or this backend restarts"
+                        ? "is missing; its applications stay until it is back or Scrimp LB restarts"
                         : "was replaced by an empty directory, as after an unmount; the applications stay until it contains a"
-                                + " file or this backend restarts");
+                                + " file or Scrimp LB restarts");
     }
 
     private List<ConfigProblem> withHint(List<ConfigProblem> problems) {
@@ -188,7 +186,7 @@ final class DirectoryScan {
         if (before.isEmpty()) {
             FileReading earlier = Optional.ofNullable(beforeRestart.get(file.toString()))
                     .map(text -> directory.read(file, text))
-                    .orElse(new FileReading(file, "", List.of(), List.of(), List.of(), List.of(), List.of()));
+                    .orElse(FileReading.empty(file));
             return settle(stamps, latest, earlier, now, now);
         }
         KnownFile earlier = before.get();

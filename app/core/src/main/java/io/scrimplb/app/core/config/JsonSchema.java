@@ -38,7 +38,7 @@ public final class JsonSchema {
     /** For a file in {@code application-config-dir}: an application, or a list of them. */
     public static ObjectNode ofApplications() {
         JsonSchema schema = new JsonSchema();
-        ObjectNode one = schema.of(ApplicationSchema.APPLICATION, "application");
+        ObjectNode one = schema.of(ApplicationSchema.inFile(), "application");
         return schema.document("Applications of Scrimp LB", one, typed("array").set("items", one));
     }
 

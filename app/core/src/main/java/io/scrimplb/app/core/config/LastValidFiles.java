@@ -18,10 +18,11 @@ final class LastValidFiles {
     private final JsonTrees json = new JsonTrees();
     private Map<String, String> saved = Map.of();
 
-    LastValidFiles(SavedStates files) {
+    LastValidFiles(SavedStates files, ApplicationDirectory directory) {
         this.files = files;
-        this.file =
-                files.file("application-files.json", "an application whose file has a mistake is gone after a restart");
+        this.file = files.file(
+                directory.path().startsWith(files.path("")) ? "added-files.json" : "application-files.json",
+                "an application whose file has a mistake is gone after a restart");
     }
 
     /** The texts by the path of their file. Blocks. */

@@ -171,7 +171,7 @@ final class LocalTargetSchema {
             SocketAddress php = files.find(PHP).orElse(null);
             if (php instanceof UnixDomainSocketAddress socket) {
                 checkPath(files, PHP, socket.getPath(), allowed, problems);
-            } else if (php != null) {
+            } else if (php != null && allowed.only().isPresent()) {
                 problems.add(
                         files,
                         PHP,

@@ -125,7 +125,7 @@ public final class ScrimpSchema {
     static final Key<Path> APPLICATION_CONFIG_DIR = Key.of(
             "application-config-dir",
             ScalarTypes.FILE,
-            "Directory with *.scrimp.json and *.scrimp.yaml files, each with one application or a list of"
+            "Directory with *.yaml, *.yml and *.json files, each with one application or a list of"
                     + " them. Changes apply without a restart. The files cannot read the environment, and links that"
                     + " lead out of the directory are not followed.");
     static final Key<List<Path>> ALLOWED_DIRS = Key.of(

@@ -32,4 +32,9 @@ public interface ConfigurationRules {
     default Effects effects(Configuration current, Configuration candidate) throws StoreException {
         return Effects.NONE;
     }
+
+    /** Waits some seconds until requests are handled by the current documents, and returns whether they are. The store never calls it. */
+    default boolean awaitInForce() {
+        return true;
+    }
 }

@@ -100,20 +100,18 @@ class ApplicationDirectoryTest {
     }
 
     @Test
-    void warnsAboutFilesWithoutScrimpInTheirName() throws Exception {
-        write("wiki.json", "{\"name\": \"wiki\", \"application-port\": 1}");
+    void theNameOfAFileIsTheDefaultNameOfItsApplications() throws Exception {
+        write("wiki.json", "{\"port\": 1}");
+        write("blog.scrimp.yaml", "port: 2");
+        write("shop.yml", "[{port: 3}, {name: cart, port: 4, paths: /cart}]");
         write("README.md", "not for this program");
         write(".hidden.json", "nor this");
+        write("scrimp.json", "{\"lb\": true}");
 
         assertThat(read().problems()).isEmpty();
-        assertThat(read().warnings())
-                .containsExactly(directory.resolve("wiki.json")
-                        + " is ignored: the name of an application file must end in .scrimp.json");
-
-        write("blog.yaml", "name: blog");
-        assertThat(read().warnings())
-                .containsExactly(directory.resolve("blog.yaml")
-                        + " is ignored (and 1 more): the name of an application file must end in .scrimp.yaml");
+        assertThat(read().applications())
+                .extracting(ApplicationDefinition::name)
+                .containsExactly("blog", "shop", "cart", "wiki");
     }
 
     @Test
@@ -226,7 +224,7 @@ class ApplicationDirectoryTest {
 
     @Test
     void reportsAtMostAHundredProblems() throws Exception {
-        for (int i = 0; i < 60; i++) {
+        for (int i = 0; i < 120; i++) {
             write(i + ".scrimp.json", "{}");
         }
 

@@ -12,6 +12,34 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ApplicationFlagTest {
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ' ',
+            value = {
+                "blog blog=",
+                "blog=3000 blog=3000",
+                "db=5432/tcp@8500 db=5432/tcp@8500",
+                "www=www.example.com www=,www.example.com",
+                "www=1.example.com/a,b.test/a www=,1.example.com/a,b.test/a",
+                "nas=https://nas.lan/,a.test nas=https://nas.lan:443,a.test",
+                "nas=http://[::1]:81@8080 nas=http://[::1]:81@8080",
+                "api=unix:/run/a,a.test api=unix:/run/a,a.test"
+            })
+    void aChangeMayLackItsTargetOrHaveAUrl(String written, String canonical) {
+        assertThat(ApplicationFlag.parseChange(written).text()).isEqualTo(canonical);
+        assertThat(ApplicationFlag.parseChange(canonical).text()).isEqualTo(canonical);
+    }
+
+    @Test
+    void theCertificateOfAUrlHasToBeForItsHost() {
+        var application = ApplicationFlag.parse("nas=https://nas.lan:5001,nas.example.com")
+                .toConfig()
+                .application();
+
+        assertThat(application.protocol().label()).isEqualTo("https");
+        assertThat(application.options().backendTls().serverName()).isEqualTo("nas.lan");
+    }
+
     @Test
     void readsPortAndDomains() {
         assertThat(ApplicationFlag.parse("blog=8081,blog.example.com@8443,www.blog.example.com"))

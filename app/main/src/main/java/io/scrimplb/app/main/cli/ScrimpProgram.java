@@ -30,7 +30,7 @@ final class ScrimpProgram {
     /** The headings of {@code --help}, each with its commands. */
     private static final List<String> GROUPS = List.of(
             "Run: lb backend demo",
-            "Applications: add remove deploy promote rollback drain reload",
+            "Applications: add list show edit remove deploy",
             "Look: status console logs top explain doctor",
             "Machines: invite members revoke backup restore");
 

@@ -164,7 +164,7 @@ class ApplicationCommandsTest {
         AdminClient admin = AdminClient.named(
                 new HostPort("127.0.0.1", balancer.adminAddress().orElseThrow().getPort()), Optional.empty());
         assertThat(admin.get(LocalApplicationResources.PATH, PATIENCE).json().findValuesAsText("application"))
-                .containsExactly("wiki=" + wiki + ",a.test/admin");
+                .containsExactly("site=" + site + ",a.test", "wiki=" + wiki + ",a.test/admin");
         assertThat(admin.send(
                                 "PATCH",
                                 "/api/v1/config/applications/wiki",
@@ -214,8 +214,10 @@ class ApplicationCommandsTest {
                 .startsWith("1 ")
                 .contains("would publish the state directory");
         assertThat(scrimp("add", "other=x")).startsWith("2 ");
-        assertThat(scrimp("remove", "blog")).startsWith("1 ").contains("blog.scrimp.yaml:1");
-        assertThat(directory.resolve("state/cluster/applications.json")).doesNotExist();
+        assertThat(scrimp("remove", "site")).startsWith("1 ").contains("lb.yaml:8");
+
+        assertThat(apps.toFile().list()).containsExactly("blog.scrimp.yaml");
+        assertThat(directory.resolve("state/cluster/apps.d")).doesNotExist();
 
         assertThat(restartAndAskWithAnOperatorsToken()
                         .send("POST", LocalApplicationResources.PATH, "{\"application\": \"other=22\"}", PATIENCE)
@@ -224,24 +226,169 @@ class ApplicationCommandsTest {
     }
 
     @Test
-    void aFileTakesThePlaceOfAFlagOrAnAddedApplicationAndTheStatusSaysHowToTidyUp() throws Exception {
+    void aFileTakesThePlaceOfAFlagAndTheStatusSaysHowToTidyUp() throws Exception {
         balancer.close();
         flags = List.of(ApplicationFlag.parse("blog=" + site + ",a.test/blog"));
         startBalancer();
-        assertThat(scrimp("add", "wiki=" + site + ",a.test/wiki")).startsWith("0 ");
 
-        Files.writeString(apps.resolve("both.scrimp.yaml"), """
-                - {name: blog, port: %1$d, domains: a.test, paths: /blog}
-                - {name: wiki, port: %1$d, domains: a.test, paths: /wiki}""".formatted(wiki));
+        Files.writeString(apps.resolve("blog.yaml"), "{port: " + wiki + ", domains: a.test, paths: /blog}");
 
-        await().until(() -> get("/blog").equals("wiki") && get("/wiki").equals("wiki"));
+        await().until(() -> get("/blog").equals("wiki"));
         await().untilAsserted(() -> assertThat(scrimp("status", "--json"))
-                .contains("start the process without that flag", "run 'scrimp remove wiki'")
+                .contains("start the process without that flag")
                 .doesNotContain("is skipped"));
-        assertThat(scrimp("remove", "wiki"))
-                .startsWith("0 removed wiki\nnote: wiki is still served, as ")
-                .contains("both.scrimp.yaml");
+    }
+
+    @Test
+    void addAndRemoveChangeOnlyTheirOwnPartOfAFile() throws Exception {
+        Path both = Files.writeString(apps.resolve("both.yaml"), """
+                # Two applications.
+                - name: blog
+                  application-port: %1$d # For now.
+                  domain: a.test
+                  paths: /blog
+                  filters:
+                    # Only this machine.
+                    - allow: 127.0.0.1
+                - {name: wiki, port: %1$d, domains: a.test, paths: /wiki}
+                """.formatted(site));
+        await().until(() -> scrimp("list").contains("wiki"));
+
+        assertThat(scrimp("add", "blog=" + wiki, "--header", "X-Frame-Options: DENY"))
+                .startsWith("0 ");
+        assertThat(get("/blog")).isEqualTo("wiki");
+        assertThat(scrimp("remove", "wiki")).startsWith("0 ");
+
+        assertThat(both).hasContent("""
+                # Two applications.
+                - name: blog
+                  application-port: %d # For now.
+                  domain: a.test
+                  paths: /blog
+                  filters:
+                    # Only this machine.
+                    - allow: 127.0.0.1
+                    - headers: {response: {set: {X-Frame-Options: DENY}}}
+                """.formatted(wiki));
+    }
+
+    @Test
+    void aChangeThatIsInvalidOrOutdatedLeavesTheFileAsItIs() throws Exception {
+        assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 ");
+        String text = Files.readString(apps.resolve("wiki.yaml"));
+
+        assertThat(scrimp("add", "wiki", "--allow", "nonsense"))
+                .startsWith("1 ")
+                .contains("wiki is not changed", "nonsense");
+        assertThat(scrimp("add", "wiki", "--spa")).startsWith("2 ").contains("need a directory");
+        assertThat(put("wiki", "{\"text\": \"{name: other, port: 1}\"}").text()).contains("no longer define wiki");
+        assertThat(put("wiki", "{\"text\": \"{port: 1}\", \"revision\": \"old\"}")
+                        .status())
+                .isEqualTo(412);
+        assertThat(put("wiki", "{\"text\": \"[{port: 1}, {name: site, port: 2}]\"}")
+                        .text())
+                .contains("lb.yaml");
+
+        assertThat(apps.resolve("wiki.yaml")).hasContent(text);
         assertThat(get("/wiki")).isEqualTo("wiki");
+    }
+
+    /** Sends the request with the admin-token, which the console's operators are equal to. */
+    private AdminClient.Reply put(String name, String body) throws Exception {
+        if (!Files.readString(file).contains(TOKEN)) {
+            balancer.close();
+            Files.writeString(
+                    file,
+                    Files.readString(file)
+                                    .replace(
+                                            "  applications:",
+                                            "  allowed-dirs: [%s]\n  allowed-units: [a.service]\n  applications:"
+                                                    .formatted(directory.resolve("www")))
+                            + "\nadmin-token: " + TOKEN);
+            startBalancer();
+        }
+        return AdminClient.named(
+                        new HostPort(
+                                "127.0.0.1",
+                                balancer.adminAddress().orElseThrow().getPort()),
+                        Optional.of(TOKEN))
+                .send("PUT", LocalApplicationResources.PATH + "/" + name + "?confirm=true", body, PATIENCE);
+    }
+
+    @Test
+    void theApiChangesAFileButNeverItsDirectorySocketOrUnit() throws Exception {
+        assumeModules(FILES);
+        Path www = Files.createDirectories(directory.resolve("www/a")).getParent();
+        assertThat(scrimp("add", "pages=" + www.resolve("a") + ",b.test")).startsWith("0 ");
+        assertThat(scrimp("add", "wiki=" + wiki + ",c.test")).startsWith("0 ");
+        String request = "{\"text\": \"{domains: d.test, %s}\"}";
+
+        for (String target : List.of(
+                "files: " + www,
+                "files: {dir: " + www + "/a, listing: true}",
+                "files: {dir: " + www + "/a, php: 'unix:" + www + "/s'}",
+                "address: 'unix:" + www + "/s'",
+                "port: 1, sleep-after: 1h, unit: a.service")) {
+            assertThat(put("pages", request.formatted(target)).status())
+                    .as(target)
+                    .isEqualTo(403);
+            assertThat(put("wiki", request.formatted(target)).status())
+                    .as(target)
+                    .isEqualTo(403);
+        }
+        assertThat(put("pages", request.formatted("files: " + www + "/a")).text())
+                .contains("http://d.test");
+    }
+
+    @Test
+    void aDirectoryOutsideTheAllowedOnesMovesItsFileToThePrivateDirectory() throws Exception {
+        assumeModules(FILES);
+        Path pages = Files.createDirectories(directory.resolve("elsewhere/pages"));
+        Files.writeString(pages.resolve("index.html"), "page");
+        assertThat(scrimp("add", "pages=" + wiki + ",a.test/pages", "--allow", "127.0.0.1"))
+                .startsWith("0 ");
+
+        assertThat(scrimp("add", "pages=" + pages.getParent())).startsWith("0 ");
+
+        Path moved = directory.resolve("state/cluster/apps.d/pages.yaml");
+        assertThat(apps).isEmptyDirectory();
+        assertThat(moved).content().contains("allow: [127.0.0.1]");
+        assertThat(scrimp("list")).contains(moved.toString());
+        await().until(() -> get("/pages/").equals("page"));
+    }
+
+    @Test
+    void theListOfAnEarlierVersionBecomesFiles() throws Exception {
+        balancer.close();
+        Path list = Files.writeString(
+                directory.resolve("state/cluster/applications.json"),
+                "{\"applications\": [\"wiki=%1$d,a.test/wiki\", \"blog=%1$d,a.test/blog\"]}".formatted(wiki));
+        Files.writeString(apps.resolve("own.scrimp.yaml"), "{name: blog, port: 1, domains: b.test}");
+
+        startBalancer();
+
+        assertThat(get("/wiki")).isEqualTo("wiki");
+        assertThat(apps.toFile().list()).containsExactlyInAnyOrder("own.scrimp.yaml", "wiki.yaml");
+        assertThat(list).doesNotExist();
+    }
+
+    @Test
+    void commandsSayWhereAnApplicationIsDefined() throws Exception {
+        backend("applications: [{name: far, port: " + wiki + ", domains: a.test, paths: /far}]");
+        assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki", "--allow", "127.0.0.1"))
+                .startsWith("0 ");
+        await().until(() -> get("/far").equals("wiki"));
+
+        assertThat(scrimp("list"))
+                .containsPattern("far .*a.test/far .*machine ")
+                .containsPattern("site .*" + site + " .*lb.yaml:8")
+                .containsPattern("wiki .*a.test/wiki .*apps.d/wiki.yaml");
+        assertThat(scrimp("show", "wiki"))
+                .containsPattern("allow = .*127.0.0.1.*  # .*apps.d/wiki.yaml")
+                .containsPattern("first-byte = .*  # default");
+        assertThat(scrimp("edit", "site")).startsWith("1 ").contains("lb.yaml:8", "scrimp reload");
+        assertThat(scrimp("edit", "far")).startsWith("1 ").contains("machine ", "run this command there");
+        assertThat(scrimp("show", "wikki")).startsWith("1 ").contains("wiki");
     }
 
     @Test
@@ -301,7 +448,7 @@ class ApplicationCommandsTest {
                 + ", domains: a.test, paths: /later}]");
         await().until(() -> get("/later").equals("wiki"));
 
-        assertThat(scrimp("add", "admin=" + wiki + ",c.test")).contains("admin.scrimp.yaml");
+        assertThat(scrimp("add", "admin=" + wiki + ",c.test")).startsWith("1 ");
         assertThat(balancer.status().registry().applications())
                 .anyMatch(one ->
                         one.name().equals("admin") && one.routes().toString().contains("a.test/admin"));
@@ -383,9 +530,9 @@ class ApplicationCommandsTest {
         assertThat(admin.send("PATCH", "/api/v1/config/applications/site", "{\"filters\": null}", PATIENCE)
                         .ok())
                 .isTrue();
-        assertThat(directory.resolve("backend/backend/applications.json"))
+        assertThat(directory.resolve("backend/backend/apps.d/wiki.yaml"))
                 .content()
-                .contains("wiki=" + wiki);
+                .contains("port: " + wiki);
 
         Path own = directory.resolve("backend.yaml");
         Files.writeString(

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.config.ApplicationFlag;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -22,7 +22,6 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.openqa.selenium.Keys;
 import org.yaml.snakeyaml.Yaml;
 
@@ -242,20 +241,34 @@ class ConsoleIT {
                         "[{path:/up,down:9},{when:{paths:/admin},allow:10.0.0.0/8},{auth:{client-ca:x}},{allow:[::1]},{compress:true}]");
     }
 
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "a=80",
-                "a=80,x.test/w,y.test/w",
-                "a=5432/tcp@8500",
-                "a=nas:443/https,x.test",
-                "a=/srv/www@8080,x.test",
-                "a=unix:/run/a,/w"
-            })
-    void theEditorLeavesAnAddedApplicationAsItIs(String flag) {
-        assertThat(browser.run("""
-                return import('/console/settings.js').then(({ BLANK, flagFields, flagOf }) => flagOf({ ...BLANK, name: 'a', ...flagFields('%s') }));""".formatted(ApplicationFlag.parse(flag).text())))
-                .isEqualTo(flag);
+    @Test
+    void theEditorChangesTheFileOfAnApplicationAndKeepsItsComments() throws Exception {
+        go("/add");
+        browser.click("[name=place][value=local]");
+        browser.type("[name=name]", "diary");
+        browser.type("[name=target]", Integer.toString(cluster.application()));
+        browser.type("[name=domains]", "diary.test");
+        browser.type("[name=allow]", "127.0.0.1");
+        browser.press("Add application");
+        browser.awaitText("#settings", "diary.yaml");
+        browser.awaitText("#settings", "127.0.0.1");
+        Path file = Path.of(new ObjectMapper()
+                .readTree(cluster.send("GET", "local-applications/diary", ""))
+                .path("defined-in")
+                .asText());
+        String commented = "# My diary.\n" + Files.readString(file).replace("diary.test", "diary.test # for now");
+        Files.writeString(file, commented);
+
+        browser.press("Edit");
+        browser.awaitText(".effects", "Nothing changes");
+        browser.press("Add a header");
+        browser.type("[name=header-name]", "X-Frame-Options");
+        browser.type("[name=header-value]", "DENY");
+        browser.awaitNoLine(".effects", "Nothing changes.");
+        browser.press("Save");
+
+        Browser.until("the header is set", () -> served("diary").contains("DENY"));
+        assertThat(file).hasContent(commented + "  - headers: {response: {set: {X-Frame-Options: DENY}}}\n");
     }
 
     @Test

@@ -124,6 +124,53 @@ public final class DocumentEditor {
     }
 
     /**
+     * As {@link #set}, but changes only those parts of an object or a list that differ, so that the comments between the others are kept.
+     *
+     * @throws UneditableException if the change cannot be made; a part of it may then have been made
+     */
+    public void update(JsonPointer path, JsonNode value) throws UneditableException {
+        JsonNode present = get(path);
+        if (present.isEmpty() || value.isEmpty() || present.getNodeType() != value.getNodeType()) {
+            set(path, value);
+        } else if (value.isObject()) {
+            for (Map.Entry<String, JsonNode> entry : value.properties()) {
+                update(path.appendProperty(entry.getKey()), entry.getValue());
+            }
+            for (Map.Entry<String, JsonNode> entry : present.properties()) {
+                if (!value.has(entry.getKey())) {
+                    remove(path.appendProperty(entry.getKey()));
+                }
+            }
+        } else {
+            updateList(path, present, value);
+        }
+    }
+
+    /** Removes the elements that have no counterpart, so that each remaining one is compared with its own new value. */
+    private void updateList(JsonPointer path, JsonNode present, JsonNode value) throws UneditableException {
+        JsonNode wanted = asText(value);
+        int surplus = present.size() - value.size();
+        for (int i = present.size() - 1; i >= 0 && surplus > 0; i--) {
+            JsonNode old = present.get(i);
+            if (wanted.valueStream()
+                    .noneMatch(next -> old.isObject() ? keysOf(old).equals(keysOf(next)) : old.equals(next))) {
+                remove(path.appendIndex(i));
+                surplus--;
+            }
+        }
+        for (int i = 0; i < value.size(); i++) {
+            update(path.appendIndex(i), value.get(i));
+        }
+        for (; surplus > 0; surplus--) {
+            remove(path.appendIndex(value.size()));
+        }
+    }
+
+    private static List<String> keysOf(JsonNode object) {
+        return object.propertyStream().map(Map.Entry::getKey).sorted().toList();
+    }
+
+    /**
      * Removes the value at a path, if there is one.
      *
      * @throws UneditableException if the change cannot be made; the document is then unchanged

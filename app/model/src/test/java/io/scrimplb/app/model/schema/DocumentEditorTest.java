@@ -121,6 +121,28 @@ final class DocumentEditorTest {
     }
 
     @Test
+    void anUpdateKeepsTheCommentsInsideAList() throws Exception {
+        var editor = new DocumentEditor("""
+                filters:
+                  - deny: 10.1.0.0/16
+                  - auth:
+                      users:
+                        anna: a # The owner.
+                        bert: b
+                """, true);
+
+        editor.update(at("/filters"), json("[{'auth': {'users': {'anna': 'c', 'carl': 'd'}}}]"));
+
+        assertThat(editor.text()).isEqualTo("""
+                filters:
+                  - auth:
+                      users:
+                        anna: c # The owner.
+                        carl: d
+                """);
+    }
+
+    @Test
     void aNewDocumentHasOneLineForEachKeyAndFilter() throws Exception {
         var content =
                 (ObjectNode) json("{'domains': ['a.test'], 'filters': [{'when': {'paths': '/a'}, 'respond': 404}]}");

@@ -3,7 +3,7 @@ import * as actions from './actions.js';
 import { applicationPath, withQuery } from './api.js';
 import { TrafficCard, UsageCard } from './charts.js';
 import { RecentEvents } from './events.js';
-import { ago, availability, capital, count, duration, moment, percent, plural } from './format.js';
+import { ago, availability, capital, count, date, duration, list, moment, percent, plural, sentence } from './format.js';
 import { isHttp, Problems, Protection, Routes, stateOf, Totals, unitOf } from './overview.js';
 import { RequestList } from './requests.js';
 import { applicationLink, Card, html, lines, Mark, named, pace, Page, Pending, Shared, Table, useCanChange, useContext, useResource } from './ui.js';
@@ -43,7 +43,7 @@ function Endpoints({ application }) {
     </button>`;
   return html`
     <${Card} id="endpoints" title="Endpoints" tools=${canChange && several && html`<button type="button" onClick=${() => actions.balance(name)}>Balancing…</button>`}>
-      <${Table} rows=${endpoints} rowKey=${one => `${one.address} ${one.member}`} none="No machine offers it now." columns=${[
+      <${Table} rows=${endpoints} rowKey=${one => `${one.address} ${one.member}`} none="It runs on no machine now." columns=${[
     ['Endpoint', one => named(endpointState(one, application)[0], one.label, html`<small>${endpointState(one, application)[1]}</small>`)],
     ['Now', load],
     endpoints.some(one => one.version) && ['Version', one => one.version],
@@ -74,6 +74,31 @@ function Versions({ application: { name, versions = [] } }) {
     ['State', one => `It ${one.why}${one.progress ? `; ${one.progress}` : ''}.`],
     canChange && ['Actions', buttons, 'actions'],
   ]} />
+    <//>`;
+}
+
+function Certificate({ domain }) {
+  const { site } = useContext(Shared), wildcard = domain.replace(/^[^.]+/, '*');
+  const { data } = useResource(withQuery('certificates', { filter: domain.replace(/^[^.]+\./, ''), limit: 1000 }), 30000, site.changed);
+  const found = data?.certificates.find(one => one.hosts.includes(domain)) ?? data?.certificates.find(one => one.hosts.includes(wildcard));
+  if (!data) return null;
+  const state = !found ? 'has no certificate' : found['not-after'] ? `has a certificate until ${date(found['not-after'])}` : 'waits for its certificate';
+  return html`<p>${domain} <a href=${withQuery('#/certificates', { filter: found?.name })}>${state}</a>. ${found?.problem && sentence(found.problem)}</p>`;
+}
+
+/** Where the application is defined, the certificates of its first domains, and each setting with its origin. */
+function Settings({ application }) {
+  const { site } = useContext(Shared), { name, domains = [] } = application;
+  const places = useResource(withQuery('definitions', { application: name }), 15000, site.changed).data?.applications[0]?.['defined-in'] ?? [];
+  const values = useResource(`effective-config/${encodeURIComponent(name)}`, 15000, site.changed).data?.values.filter(one => one.value !== null) ?? [];
+  const table = rows => html`<${Table} rows=${rows} rowKey=${one => one.key} none="All settings have their defaults." columns=${[
+    ['Setting', one => lines(one.key, one.origin)], ['Value', one => one.value]]} />`;
+  return html`
+    <${Card} id="settings" title="Settings">
+      ${places.length > 0 && html`<p>Defined in ${list(places.map(one => one.place))}.</p>`}
+      ${site.https !== 'off' && isHttp(application) && domains.filter(one => one !== '*').slice(0, 3).map(domain => html`<${Certificate} domain=${domain} />`)}
+      ${table(values.filter(one => one.origin !== 'default'))}
+      <details><summary>Defaults</summary>${table(values.filter(one => one.origin === 'default'))}</details>
     <//>`;
 }
 
@@ -108,7 +133,7 @@ export function ApplicationPage({ route: { parts: [, name] } }) {
   const application = resource.data;
   if (resource.error?.status === 404) {
     return html`
-      <${Page} title=${name} lead="No application has this name now. It appears here as soon as a machine offers it.">
+      <${Page} title=${name} lead="No application has this name now. It appears here as soon as it is defined.">
         <${RecentEvents} application=${name} />
       <//>`;
   }
@@ -130,6 +155,6 @@ export function ApplicationPage({ route: { parts: [, name] } }) {
             <${RequestList} query=${{ application: name }} most=${8} brief />
           <//>`}
       </div>
-      <div><${UsageCard} application=${name} /><${RecentEvents} application=${name} /></div>
+      <div><${Settings} application=${application} /><${UsageCard} application=${name} /><${RecentEvents} application=${name} /></div>
     </div>`;
 }

@@ -5,7 +5,7 @@ import { list, quoted, words, yaml } from './format.js';
 import { Invitation, Progress, whyNoInvitation } from './machines.js';
 import { Problems, Routes } from './overview.js';
 import {
-  acmeStep, BLANK, documentFields, flagFields, flagOf, hasChecks, isDocument, routeOf, settingFields, settingsOf, speaksHttp,
+  acmeStep, BLANK, documentFields, fileFields, flagOf, hasChecks, isDocument, routeOf, settingFields, settingsOf, speaksHttp,
   takesWholePort, Terms,
 } from './settings.js';
 import {
@@ -23,25 +23,28 @@ const HEADER_KINDS = ['response', 'request'].flatMap(message => [['set', 'Set in
 /** Whether a public authority would issue a certificate for a domain by its usual checks. */
 const isPublic = domain => /^[^*]+\.[a-z][\w-]+$/i.test(domain) && !/\.(test|local|localhost|internal|lan|home|arpa|invalid|example)$/i.test(domain);
 
+/** The file of an application of this machine; null if it is defined in another way. */
+const readFile = name => find(`local-applications/${encodeURIComponent(name)}`).catch(error => error.status === 409 ? null : Promise.reject(error));
+
 /** Reads what the form begins with: its values, and for an existing application the document that holds its settings. */
 async function load(name, { session }) {
   const { machines } = await read('machines');
   if (!name) return { machines, values: { ...BLANK, place: session.owner ? 'local' : 'address' } };
   const whole = await readDocument(`static-backends/${name}`);
   if (whole.content) return { machines, document: whole, values: { ...BLANK, name, ...documentFields(whole.content) } };
-  const [application, document, added] = await Promise.all([
-    read(applicationPath(name)), readDocument(`applications/${name}`), session.owner ? read('local-applications') : { applications: [] }]);
-  const flag = added.applications.find(one => one.name === name)?.application;
-  const route = flag ? { place: 'local', ...flagFields(flag) } : { place: 'elsewhere', protocol: application.protocol };
-  return { machines, application, document, values: { ...BLANK, name, ...settingFields(document.content), ...route } };
+  const [application, document, file] = await Promise.all([read(applicationPath(name)), readDocument(`applications/${name}`), session.owner && readFile(name)]);
+  const route = file?.keys ? fileFields(file.keys) : { place: 'elsewhere', protocol: application.protocol };
+  // Settings that the shared configuration already has for it are changed there.
+  const inFile = Boolean(file?.keys) && !document.content?.filters && !document.content?.health;
+  return { machines, application, document, file, inFile, values: { ...BLANK, name, ...settingFields(inFile ? file.keys : document.content), ...route } };
 }
 
 /** What is still missing, in words; nothing if the form is complete. */
-function missing(values, wantsHttps) {
+function missing(values, start, wantsHttps) {
   const needs = [
     !values.name && 'a name',
     values.place === 'redirect' ? !values.location.trim() && 'where it leads'
-      : values.place !== 'elsewhere' && !values.target.trim() && (values.place === 'address' ? 'its address' : 'its port'),
+      : values.place !== 'elsewhere' && !values.target.trim() && start.file?.keys?.filters === undefined && (values.place === 'address' ? 'its address' : 'its port'),
     takesWholePort(values) && values.place !== 'elsewhere' && !values.listenPort && 'the public port',
     wantsHttps && !/.@./.test(values.email) && 'your email address',
     speaksHttp(values) && values.login === 'password' && values.users.some(user => !user.name || !(user.password || user.hash)) && 'user and password',
@@ -58,6 +61,21 @@ const routeProbe = values => ({
   probe: true, document: `static-backends/${values.name}`, method: 'PUT', body: routeOf({ ...values, place: 'address', target: '192.0.2.1:80' }),
 });
 
+/** The step that writes the file of an application of this machine. It names only the keys that have changed, so the others keep their form. */
+function fileStep(values, start, hashOf) {
+  const step = body => ({ method: 'POST', path: 'local-applications', body });
+  if (!start.file) return step({ application: flagOf(values), settings: settingsOf(values, {}, hashOf) });
+  const keysOf = fields => {
+    const { domains, paths, protocol, 'listen-port': port } = routeOf(fields);
+    return { domains, paths, protocol, 'listen-port': port, ...start.inFile && settingsOf(fields, start.file.keys, hashOf) };
+  };
+  const before = keysOf(start.values), target = values.target === start.values.target ? '' : values.target.trim();
+  const changed = Object.entries(keysOf(values)).filter(([key, value]) => JSON.stringify(value) !== JSON.stringify(before[key]));
+  return (target || changed.length > 0) && step({
+    application: `${values.name}=${target}`, settings: Object.fromEntries(changed.map(([key, value]) => [key, value ?? null])), revision: start.file.revision,
+  });
+}
+
 /** The steps that save the form. Protection comes first, so that the application is never public without it. */
 async function plan(values, start, wantsHttps, hashes) {
   const { name, place } = values, kind = isDocument(values) ? 'static-backends' : 'applications';
@@ -69,12 +87,12 @@ async function plan(values, start, wantsHttps, hashes) {
     if (!hashes.has(password)) hashes.set(password, hash);
   }
   const { content: before = {}, revision } = start.document ?? await readDocument(`${kind}/${name}`);
-  const body = { ...before, ...isDocument(values) && routeOf(values), ...settingsOf(values, before, password => hashes.get(password)) };
-  const flag = flagOf(values);
+  const hashOf = password => hashes.get(password), inFile = place === 'local' && (start.inFile ?? true);
+  const body = { ...before, ...isDocument(values) && routeOf(values), ...settingsOf(values, before, hashOf) };
   return [
-    JSON.stringify(body) !== JSON.stringify(before) && { document: `${kind}/${name}`, method: 'PUT', body, revision, query: PREVIEWED },
+    !inFile && JSON.stringify(body) !== JSON.stringify(before) && { document: `${kind}/${name}`, method: 'PUT', body, revision, query: PREVIEWED },
     wantsHttps && acmeStep(values.email),
-    place === 'local' && !(start.document && flag === flagOf(start.values)) && { method: 'POST', path: 'local-applications', body: { application: flag } },
+    place === 'local' && fileStep(values, start, hashOf),
     isRemote(values) && routeProbe(values),
   ].filter(Boolean);
 }
@@ -94,7 +112,7 @@ function Place({ values, field, machines }) {
         <span><strong>${text}</strong><small>${more}</small></span></label>`)}
     </fieldset>
     ${!shared.site.secured && !shared.session.owner && html`
-      <p class="dim">This cluster has no secret, so nobody can log in. For a port of this machine, enter an address such as 127.0.0.1:3000.</p>`}
+      <p class="dim">This load balancer has no secret, so nobody can log in. For a port of this machine, enter an address such as 127.0.0.1:3000.</p>`}
     ${shared.site.secured && !shared.session.owner && html`<p class="dim">To add a port of this machine or a new machine, log in with the link that <code>scrimp console</code> prints.</p>`}`;
 }
 
@@ -180,7 +198,7 @@ const Health = ({ values, field }) => html`
 
 function remove({ name, place }) {
   change({
-    title: `Remove ${name}?`, text: 'The application itself keeps running; only its route goes.', action: `Remove ${name}`,
+    title: `Remove ${name}?`, text: `The application itself keeps running; only its route${place === 'local' ? ' and its file go' : ' goes'}.`, action: `Remove ${name}`,
     step: () => ({
       method: 'DELETE', comment: `Remove ${name}`,
       ...place === 'local' ? { path: `local-applications/${encodeURIComponent(name)}` } : { document: `static-backends/${name}` },
@@ -194,7 +212,7 @@ function Form({ start, onCommand }) {
   const [values, field] = useFields(start.values), [failure, setFailure] = useState(null), [busy, setBusy] = useState(false);
   const { name, place } = values, remote = isRemote(values);
   const offersHttps = isNew && site.https === 'off' && speaksHttp(values) && words(values.domains).some(isPublic), wantsHttps = offersHttps && values.https;
-  const lack = missing(values, wantsHttps), [attempt, setAttempt] = useState(0), input = JSON.stringify([values, attempt]);
+  const lack = missing(values, start, wantsHttps), [attempt, setAttempt] = useState(0), input = JSON.stringify([values, attempt]);
   const preview = usePreview(lack ? null : () => plan(values, start, wantsHttps, hashes), input);
   const [confirmed, setConfirmed] = useState(''), losses = preview.losses?.join('\n') ?? '';
   const ready = preview.current && preview.steps && (preview.steps.length > 0 || remote) && (!losses || confirmed === losses) && !busy;
@@ -216,7 +234,7 @@ function Form({ start, onCommand }) {
     }
   }
 
-  const before = start.document?.content ?? {}, own = { password: start.values.login === 'password', login: start.values.login === 'service', allow: start.values.allow };
+  const before = (start.inFile ? start.file.keys : start.document?.content) ?? {}, own = { password: start.values.login === 'password', login: start.values.login === 'service', allow: start.values.allow };
   const file = yaml({
     name: name || undefined, ...isDocument(values) && before, ...routeOf(values),
     ...settingsOf(values, before, password => hashes.get(password) ?? '…'),
@@ -228,7 +246,7 @@ function Form({ start, onCommand }) {
         ${place === 'elsewhere' ? html`
           <div>
             <${Routes} application=${start.application} most=${10} />
-            <p class="dim">Its own machine sets domain and port, in a file, a label or a command; change them there. What you set here applies in addition.</p>
+            <p class="dim">Its page says where domain and port are defined; change them there. What you set here applies in addition.</p>
           </div>` : html`<${Route} values=${values} field=${field} isNew=${isNew} />`}
         ${offersHttps && html`
           <fieldset><legend>HTTPS</legend>
@@ -251,7 +269,7 @@ function Form({ start, onCommand }) {
           </div>
         <//>
         <${Card} title="The same as YAML">
-          <p class="dim">${isDocument(values) ? 'For an entry of static-backends.' : 'For a file in apps.d on its machine.'}</p>
+          <p class="dim">${isDocument(values) ? 'For an entry of static-backends.' : place === 'local' && start.file ? `Your changes go to ${start.file['defined-in']}, which keeps its comments.` : 'For a file in apps.d on its machine.'}</p>
           <${Copyable} id="yaml" label="the YAML" text=${file || '# Fill in the form.'} />
         <//>
       </div>
@@ -272,7 +290,7 @@ function Command({ name, invitation, flag, domain, machines: before }) {
     : html`<${Copyable} id="command" label="the command" text="sudo scrimp add ${flag}" />`}
       ${!invitation && tenants.length > 0 && html`
         <p class="failure">Not on ${list(tenants.slice(0, 5))}, or another machine of a tenant: there it would be public, without what you have set here.</p>`}
-      <${Progress} waiting="Waiting for ${name}…" done=${application && `${name} is announced`} />
+      <${Progress} waiting="Waiting for ${name}…" done=${application && `${name} has appeared`} />
       ${problems.length > 0 && html`<${Problems} problems=${problems} />`}
       ${domain && html`<p>The DNS record of ${domain} has to point to the load balancer, not to that machine.</p>`}
       ${application && html`<div class="buttons"><a class="button main" href=${applicationLink(name)}>Show ${name}</a></div>`}

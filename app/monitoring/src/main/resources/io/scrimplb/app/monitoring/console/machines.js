@@ -21,7 +21,7 @@ function stateText(machine) {
 
 /** Why the user cannot invite a machine; nothing if they can. */
 export function whyNoInvitation({ session, site }) {
-  if (!site.secured) return 'This cluster has no secret, so it has no invitations. Start the backend with --join and the address of this load balancer.';
+  if (!site.secured) return 'This load balancer has no secret, so it has no invitations. Start the backend with --join and the address of this load balancer.';
   return session.owner ? null : "Your login may not add machines. Use the link of 'scrimp console', or run 'scrimp invite' on the load balancer.";
 }
 

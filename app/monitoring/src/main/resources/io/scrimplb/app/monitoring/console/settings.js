@@ -2,7 +2,7 @@
 import { words } from './format.js';
 import { html } from './ui.js';
 
-/** The fields of a new application. place is local, new, machine, address or redirect; or elsewhere, if a file or label defines it. */
+/** The fields of a new application. place is local, new, machine, address or redirect; or elsewhere, if a label or another machine defines it. */
 export const BLANK = {
   place: 'local', name: '', domains: '', path: '', target: '', protocol: 'http', listenPort: '',
   location: '', keepPath: true, permanent: true,
@@ -79,24 +79,21 @@ export function documentFields(content) {
   };
 }
 
-/** The fields for the value of --app, as the load balancer writes it: NAME=TARGET[/PROTOCOL][@LISTEN-PORT][,DOMAIN[/PATH]]... */
-export function flagFields(flag) {
-  const [first, ...routes] = flag.slice(flag.indexOf('=') + 1).split(',');
-  const [, target, protocol = 'http', listenPort = ''] = /^(\/.*?|unix:.*?|[^/]*?)(?:(?<=^[^/]*)\/(\w+))?(?:@(\d+))?$/.exec(first);
-  const distinct = pattern => [...new Set(routes.map(route => route.replace(pattern, '')).filter(Boolean))].join(', ');
-  const domains = distinct(/\/.*/), path = distinct(/^[^/]*/);
-  return { target, protocol, listenPort, domains, path, written: { domains, path, protocol, routes } };
+/** The fields for where an application in a file runs, and where clients reach it. */
+export function fileFields(keys) {
+  const target = keys.port ?? keys['application-port'] ?? keys.files?.dir ?? keys.files ?? listOf(keys.address).join(', ');
+  return {
+    place: 'local', target, protocol: keys.protocol ?? 'http', listenPort: keys['listen-port'] ?? '',
+    domains: listOf(keys.domains ?? keys.domain).join(', '), path: listOf(keys.paths).join(', '),
+  };
 }
 
 const domainsOf = values => takesWholePort(values) ? [] : words(values.domains);
 const pathsOf = values => speaksHttp(values) ? words(values.path).map(path => path.startsWith('/') ? path : `/${path}`) : [];
 
 export function flagOf(values) {
-  const { name, protocol, listenPort, written } = values, domains = domainsOf(values), paths = pathsOf(values);
-  // The fields give each domain each path. A command may have paired them otherwise.
-  const untouched = written && ['domains', 'path', 'protocol'].every(key => written[key] === values[key]);
-  const routes = untouched ? written.routes
-    : (domains.length || !paths.length ? domains : ['']).flatMap(domain => (paths.length ? paths : ['']).map(path => domain + path));
+  const { name, protocol, listenPort } = values, domains = domainsOf(values), paths = pathsOf(values);
+  const routes = (domains.length || !paths.length ? domains : ['']).flatMap(domain => (paths.length ? paths : ['']).map(path => domain + path));
   return [`${name}=${values.target.trim()}${protocol === 'http' ? '' : `/${protocol}`}${listenPort && `@${listenPort}`}`, ...routes].join(',');
 }
 

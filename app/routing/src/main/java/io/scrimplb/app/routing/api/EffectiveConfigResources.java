@@ -6,9 +6,11 @@ import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.model.application.EndpointOverride;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.schema.ConfigNames;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.ValueOrigin;
@@ -21,20 +23,56 @@ import io.scrimplb.proxy.spec.EndpointSpec;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** {@code /api/v1/effective-config}: the values in use, and where each of them comes from. Thread-safe. */
+/** {@code /api/v1/effective-config} and {@code /api/v1/definitions}: the values and applications in use, and where each comes from. Thread-safe. */
 public final class EffectiveConfigResources {
+    public static final String PATH = "/api/v1/effective-config";
+    public static final String DEFINITIONS = "/api/v1/definitions";
+
+    /**
+     * Where an application is defined.
+     *
+     * @param definedIn one entry for each place, since several machines may have the same application
+     */
+    public record Definition(String name, List<String> routes, List<String> targets, List<Place> definedIn) {}
+
+    /** @param place a file, a container, a document, a lease, or another machine */
+    public record Place(Kind kind, String place) {
+        /** Tells a client how the definition can be changed. */
+        public enum Kind {
+            /** By the process that answers, or in its configuration file. */
+            LOCAL,
+            DOCUMENT,
+            MACHINE,
+            LEASE
+        }
+    }
+
+    /** The definitions of all applications, by name. */
+    public record Definitions(List<Definition> applications) {}
+
+    /** The number of routes, and of endpoints, that a definition lists. */
+    private static final int MAX_LISTED = 20;
+
     private static final JsonFactory JSON = new JsonFactory();
 
     private final Supplier<LoadedConfig> loaded;
     private final Supplier<SharedConfig> shared;
     private final Supplier<RegistryStatus> known;
+    private final Function<String, Optional<ValueOrigin>> own;
 
     private EffectiveConfigResources(
-            Supplier<LoadedConfig> loaded, Supplier<SharedConfig> shared, Supplier<RegistryStatus> known) {
+            Supplier<LoadedConfig> loaded,
+            Supplier<SharedConfig> shared,
+            Supplier<RegistryStatus> known,
+            Function<String, Optional<ValueOrigin>> own) {
+        this.own = own;
         this.loaded = loaded;
         this.shared = shared;
         this.known = known;
@@ -43,13 +81,58 @@ public final class EffectiveConfigResources {
     /**
      * @param loaded the configuration file with environment and flags
      * @param shared what operators changed at the admin address
+     * @param own where an application of this process is defined, by its name
      */
     public static List<Resource> of(
-            Supplier<LoadedConfig> loaded, Supplier<SharedConfig> shared, Supplier<RegistryStatus> known) {
-        EffectiveConfigResources resources = new EffectiveConfigResources(loaded, shared, known);
+            Supplier<LoadedConfig> loaded,
+            Supplier<SharedConfig> shared,
+            Supplier<RegistryStatus> known,
+            Function<String, Optional<ValueOrigin>> own) {
+        EffectiveConfigResources resources = new EffectiveConfigResources(loaded, shared, known, own);
         return List.of(
-                new Resource("GET", "/api/v1/effective-config", Access.READ, request -> resources.loadBalancer()),
-                new Resource("GET", "/api/v1/effective-config/{application}", Access.READ, resources::application));
+                new Resource("GET", PATH, Access.READ, request -> resources.loadBalancer()),
+                new Resource("GET", PATH + "/{application}", Access.READ, resources::application),
+                new Resource("GET", DEFINITIONS, Access.READ, resources::definitions));
+    }
+
+    private Reply definitions(AdminRequest request) {
+        Optional<String> only = request.parameter("application");
+        RegistryStatus now = known.get();
+        SharedConfig decided = shared.get();
+        List<Definition> all = new ArrayList<>();
+        for (ApplicationStatus application : now.applications()) {
+            if (only.isEmpty() || only.get().equals(application.name())) {
+                List<EndpointStatus> endpoints = application.endpoints();
+                all.add(new Definition(
+                        application.name(),
+                        application.routes().stream()
+                                .limit(MAX_LISTED)
+                                .map(Route::toString)
+                                .toList(),
+                        endpoints.stream()
+                                .limit(MAX_LISTED)
+                                .map(EndpointStatus::label)
+                                .toList(),
+                        endpoints.stream()
+                                .limit(MAX_LISTED)
+                                .map(endpoint -> place(endpoint, application.name(), decided))
+                                .distinct()
+                                .toList()));
+            }
+        }
+        return Reply.jsonLine(200, new Definitions(all));
+    }
+
+    private Place place(EndpointStatus endpoint, String application, SharedConfig decided) {
+        ValueOrigin origin = offeredBy(endpoint.member(), application, decided);
+        if (origin instanceof ValueOrigin.Announced) {
+            return endpoint.machine().isEmpty()
+                    ? new Place(Place.Kind.LEASE, "lease " + endpoint.member())
+                    : new Place(Place.Kind.MACHINE, "machine " + endpoint.machine());
+        }
+        return origin instanceof ValueOrigin.Document
+                ? new Place(Place.Kind.DOCUMENT, "document " + origin)
+                : new Place(Place.Kind.LOCAL, origin.toString());
     }
 
     private Reply loadBalancer() throws IOException {
@@ -76,11 +159,24 @@ public final class EffectiveConfigResources {
                         name,
                         own == null ? null : own.text(),
                         own == null ? ValueOrigin.DEFAULT : offeredBy(own.member(), name, decided)));
+        inherit(values, decided);
         maintenance(name, decided, values);
         for (EndpointStatus endpoint : application.get().endpoints()) {
             endpoint(name, endpoint, decided, now.members(), values);
         }
         return json(values);
+    }
+
+    /** Fills in the keys for which the value of the load balancer applies. */
+    private void inherit(List<EffectiveValue> values, SharedConfig decided) {
+        Map<String, EffectiveValue> common = new HashMap<>();
+        loaded.get().valuesWith(decided).forEach(value -> common.put(value.path(), value));
+        values.replaceAll(value -> {
+            EffectiveValue inherited = common.get("load-balancer-config." + value.path());
+            return inherited != null && value.text().equals(EffectiveValue.NOT_SET)
+                    ? new EffectiveValue(value.path(), inherited.text(), inherited.origin())
+                    : value;
+        });
     }
 
     private static void maintenance(String name, SharedConfig decided, List<EffectiveValue> values) {
@@ -129,10 +225,12 @@ public final class EffectiveConfigResources {
 
     private ValueOrigin offeredBy(String member, String application, SharedConfig decided) {
         if (!member.equals(EndpointSpec.STATIC_MEMBER)) {
-            return new ValueOrigin.Announced(member);
+            return own.apply(application)
+                    .filter(origin -> known.get().members().stream()
+                            .anyMatch(one -> one.self() && one.handle().equals(member)))
+                    .orElse(new ValueOrigin.Announced(member));
         }
-        return decided.staticBackends().stream()
-                        .anyMatch(backend -> backend.name().equals(application))
+        return ApplicationDefinition.find(decided.staticBackends(), application) >= 0
                 ? new ValueOrigin.Document("static-backends/" + application)
                 : new ValueOrigin.InFile(
                         loaded.get().file().map(Object::toString).orElse("static-backends"), 0, 0);

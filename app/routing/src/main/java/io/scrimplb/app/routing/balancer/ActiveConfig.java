@@ -322,6 +322,14 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         }
     }
 
+    @Override
+    public boolean awaitInForce() {
+        return control.change(registry -> false)
+                .thenApply(status -> true)
+                .completeOnTimeout(false, RELOAD_SECONDS, TimeUnit.SECONDS)
+                .join();
+    }
+
     private DocumentPreview.Side side(Configuration configuration) {
         SharedConfig shared = read(configuration).config();
         return new DocumentPreview.Side(policy(shared), staticBackends.preview(staticBackendConfigs(shared)));

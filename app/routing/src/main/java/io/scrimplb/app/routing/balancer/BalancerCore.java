@@ -37,6 +37,7 @@ import io.scrimplb.app.core.store.credentials.CredentialProblems;
 import io.scrimplb.app.core.store.credentials.CredentialStore;
 import io.scrimplb.app.core.store.credentials.TenantDomains;
 import io.scrimplb.app.core.store.embedded.EmbeddedStore;
+import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.routing.AwayBackends;
 import io.scrimplb.app.routing.ClosedPathService;
 import io.scrimplb.app.routing.PlacementAnswers;
@@ -301,7 +302,7 @@ public final class BalancerCore {
             to.addResources(ProcessResources.of(new LogLevel()));
             to.addResources(List.of(ReloadResource.of(Role.LOAD_BALANCER, this::reload)));
             to.addResources(EffectiveConfigResources.of(
-                    config::loaded, config::shared, () -> control.status().registry()));
+                    config::loaded, config::shared, () -> control.status().registry(), this::origin));
             to.addResources(List.of(new ExplainResource(proxy::explain, status::now, this::readable).resource()));
             to.addResources(to.afterCatchUp(RolloutResources.of(rollouts)));
             to.addResources(
@@ -586,6 +587,12 @@ public final class BalancerCore {
     }
 
     /** Replaces the addresses in a text that mean nothing to people. */
+    private Optional<ValueOrigin> origin(String application) {
+        return extensions.stream()
+                .flatMap(extension -> extension.origin(application).stream())
+                .findFirst();
+    }
+
     private String readable(String text) {
         String shown = local.withPaths(text);
         for (BalancerExtension extension : extensions) {

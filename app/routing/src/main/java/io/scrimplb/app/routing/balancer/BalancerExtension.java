@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.balancer;
 
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.store.Configuration;
+import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -9,6 +10,7 @@ import io.scrimplb.proxy.spec.SpecProblem;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Lets a feature module take part in what a load balancer does; see {@link BalancerCore#extend}. Extensions are called in the order of
@@ -44,6 +46,11 @@ public interface BalancerExtension {
     /** Replaces the addresses in a text that mean nothing to people. */
     default String readable(String text) {
         return text;
+    }
+
+    /** Where the extension's own application of this name is defined; empty if it has none. */
+    default Optional<ValueOrigin> origin(String application) {
+        return Optional.empty();
     }
 
     /** Whether the extension offers an application that names no listen port. */

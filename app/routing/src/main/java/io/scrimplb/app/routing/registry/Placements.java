@@ -50,7 +50,7 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
                     && others.stream()
                             .noneMatch(one -> one.protocol() == offer.protocol()
                                     && one.routes().equals(routes))) {
-                obstacles.add("the cluster has another application named " + wanted.name()
+                obstacles.add("there is another application named " + wanted.name()
                         + "; choose another name, or give it the same domains and paths to share its requests");
             }
             holder(name, offer).ifPresent(obstacles::add);
@@ -76,12 +76,15 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
                     number, obstacles.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED, List.of(), obstacles);
         }
 
+        if (present.byEndpoint().stream()
+                .noneMatch(entry ->
+                        Objects.equals(entry.terms().written(), offer.terms().written()))) {
+            // The changed settings have not arrived yet.
+            return new Placement(number, Placement.State.FREE, List.of(), List.of());
+        }
         List<String> notes = new ArrayList<>(table.refusals(member, name));
         boolean routed = !routes.isEmpty() && Set.copyOf(table.routes(name)).containsAll(first(routes));
-        if (!routed
-                || !known.isInUse(present)
-                || !known.admission().test(present)
-                || present.endpoints().isEmpty()) {
+        if (!routed || !known.isInUse(present) || !known.admission().test(present) || !present.answers()) {
             return new Placement(
                     number, notes.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED, List.of(), notes);
         }

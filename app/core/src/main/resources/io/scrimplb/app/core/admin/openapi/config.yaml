@@ -81,6 +81,7 @@ paths:
     patch:
       summary: Change some fields of a document (JSON merge patch, RFC 7396). Null removes a field
       parameters:
+        - {name: wait, in: query, schema: {type: boolean}, description: Responds only when this load balancer has applied the change}
         - {$ref: "#/components/parameters/RemoveFilters"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
@@ -228,6 +229,37 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Values"}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/definitions:
+    get:
+      summary: Where each application is defined
+      parameters:
+        - {name: application, in: query, schema: {type: string}, description: Only this application}
+      responses:
+        "200":
+          description: By name, each with its first 20 routes and endpoints
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [applications]
+                properties:
+                  applications:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, routes, targets, defined-in]
+                      properties:
+                        name: {type: string}
+                        routes: {type: array, items: {type: string}}
+                        targets: {type: array, items: {type: string}}
+                        defined-in:
+                          type: array
+                          items:
+                            type: object
+                            required: [kind, place]
+                            properties:
+                              kind: {enum: [local, document, machine, lease]}
+                              place: {type: string, description: "For people, such as the path of a file"}
   /api/v1/log-level:
     get:
       summary: What this load balancer logs

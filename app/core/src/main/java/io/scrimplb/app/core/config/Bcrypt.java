@@ -1,4 +1,4 @@
-package io.scrimplb.app.access.auth;
+package io.scrimplb.app.core.config;
 
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import at.favre.lib.crypto.bcrypt.LongPasswordStrategies;
@@ -23,7 +23,7 @@ public final class Bcrypt {
     }
 
     /** @param password at most {@link #MAX_PASSWORD_BYTES} */
-    static boolean matches(byte[] password, String hash) {
+    public static boolean matches(byte[] password, String hash) {
         return BCrypt.verifyer(BCrypt.Version.VERSION_2B, LongPasswordStrategies.none())
                 .verify(password, hash.getBytes(StandardCharsets.US_ASCII))
                 .verified;

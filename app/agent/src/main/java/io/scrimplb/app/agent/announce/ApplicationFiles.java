@@ -1,0 +1,204 @@
+package io.scrimplb.app.agent.announce;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.config.AllowedDirs;
+import io.scrimplb.app.core.config.ApplicationDirectory;
+import io.scrimplb.app.core.config.ApplicationFile;
+import io.scrimplb.app.core.config.ApplicationFlag;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds and saves the files in which the applications of this process are defined.
+ *
+ * <p>A new application goes to {@code application-config-dir} if possible. That directory may be missing or read-only, and its files may name
+ * only the {@code allowed-dirs}. For those cases the process has a private {@code apps.d} in its state directory, for which this class is the
+ * source. It is read only if it exists, and only by the process that has locked the state directory. Thread-safe.
+ */
+final class ApplicationFiles implements ApplicationSource {
+    private static final Logger log = LoggerFactory.getLogger(ApplicationFiles.class);
+
+    private static final String PRIVATE_DIRECTORY = "apps.d";
+
+    /** The file in which {@code scrimp add} kept its arguments before it wrote application files. */
+    private static final String FORMER_LIST = "applications.json";
+
+    private static final Duration RETRY = Duration.ofSeconds(1);
+
+    private final Optional<DirectoryApplications> common;
+    private final Optional<DirectoryApplications> own;
+    private final ApplicationSource configured;
+    private final Optional<SavedStates> state;
+    private final Worker worker = Worker.named("added-applications");
+
+    private volatile Consumer<Contents> consumer = ignored -> {};
+    private volatile Contents contents = Contents.EMPTY;
+
+    /** Why the start has failed; empty once it has succeeded. */
+    private volatile List<String> startProblems = List.of();
+
+    /**
+     * @param common the source for {@code application-config-dir}; it must be started before this one
+     * @param configured the source for the configuration file
+     * @param allowedUnits the systemd services that the files may name
+     */
+    ApplicationFiles(
+            Optional<DirectoryApplications> common,
+            ApplicationSource configured,
+            Optional<SavedStates> state,
+            List<String> allowedUnits) {
+        this.common = common;
+        this.configured = configured;
+        this.state = state;
+        this.own = state.map(files -> new DirectoryApplications(
+                new ApplicationDirectory(files.path(PRIVATE_DIRECTORY), AllowedDirs.ANY, allowedUnits), state, worker));
+    }
+
+    @Override
+    public String name() {
+        return "scrimp add";
+    }
+
+    @Override
+    public Optional<ValueOrigin> origin(String application) {
+        return own.flatMap(source -> source.origin(application));
+    }
+
+    @Override
+    public synchronized void start(Consumer<Contents> to) {
+        consumer = to;
+        try {
+            if (own.isPresent() && Files.exists(own.get().directory().path())) {
+                openPrivateDirectory();
+            }
+            if (state.isPresent() && Files.exists(state.get().path(FORMER_LIST))) {
+                convertFormerList(state.get());
+            }
+            startProblems = List.of();
+        } catch (IOException e) {
+            startProblems = List.of("the applications of scrimp add are not served: " + IoErrorText.text(e));
+            // The process before this one may be about to end.
+            worker.after(RETRY, () -> start(to));
+        }
+        report(null);
+    }
+
+    /** @param fresh what the private directory contains now; null if that has not changed */
+    private void report(@Nullable Contents fresh) {
+        // Not the lock of this object, which is held while waiting for the directory's thread.
+        synchronized (worker) {
+            contents = fresh == null ? contents : fresh;
+            List<String> problems = Stream.concat(startProblems.stream(), contents.problems().stream())
+                    .toList();
+            consumer.accept(new Contents(contents.applications(), problems, contents.warnings(), contents.outdated()));
+        }
+    }
+
+    private void openPrivateDirectory() throws IOException {
+        DirectoryApplications source = own.orElseThrow();
+        if (!source.isStarted()) {
+            state.orElseThrow().hold();
+            Files.createDirectories(source.directory().path());
+            source.start(this::report);
+        }
+    }
+
+    /** Writes a file for each entry, unless a file had already taken its place. */
+    private void convertFormerList(SavedStates files) throws IOException {
+        files.hold();
+        Path list = files.path(FORMER_LIST);
+        try {
+            for (JsonNode entry :
+                    new JsonTrees().readTree(Files.readString(list)).required("applications")) {
+                ApplicationFlag flag = ApplicationFlag.parse(entry.asText());
+                String name = ApplicationVersion.nameIn(flag.name());
+                if (find(name).isEmpty()
+                        && configured
+                                .origin(name)
+                                .filter(ValueOrigin.InFile.class::isInstance)
+                                .isEmpty()) {
+                    ApplicationFile file = create(flag, JsonNodeFactory.instance.objectNode());
+                    save(file, name);
+                    log.info("the application {} is now defined in {}", name, file.path());
+                }
+            }
+        } catch (IllegalArgumentException | UneditableException | JsonProcessingException e) {
+            throw new IOException(list + " is damaged; restore or delete it", e);
+        }
+        Files.delete(list);
+    }
+
+    /** As {@link ApplicationDirectory#find}, in both directories. */
+    Optional<ApplicationFile> find(String name) {
+        return common.flatMap(source -> source.directory().find(name))
+                .or(() -> own.flatMap(source -> source.directory().find(name)));
+    }
+
+    /** Whether an application is defined in one of the two directories. Reads no file. */
+    boolean defines(String name, ValueOrigin origin) {
+        return common.flatMap(source -> source.origin(name))
+                .or(() -> origin(name))
+                .equals(Optional.of(origin));
+    }
+
+    /**
+     * Returns the file for a new application, as {@link ApplicationFile#with} makes it. It may have errors.
+     *
+     * @throws IOException if there is no directory for it
+     */
+    ApplicationFile create(ApplicationFlag flag, ObjectNode settings) throws IOException, UneditableException {
+        ApplicationDirectory writable = common.map(DirectoryApplications::directory)
+                .filter(directory -> Files.isDirectory(directory.path()) && Files.isWritable(directory.path()))
+                .or(() -> own.map(DirectoryApplications::directory))
+                .orElseThrow(() -> new IOException("this process has no state directory"));
+        String name = ApplicationVersion.nameIn(flag.name());
+        return privateIfNecessary(writable.create(name).with(flag, settings), name);
+    }
+
+    /** Returns a file in the private directory if the text is valid only there, and otherwise the file itself. */
+    ApplicationFile privateIfNecessary(ApplicationFile file, String name) {
+        if (file.errors().isEmpty() || own.isEmpty()) {
+            return file;
+        }
+        ApplicationFile moved = own.get().directory().create(name).withText(file.text());
+        boolean fits = moved.errors().isEmpty()
+                && moved.endpoints(name).size() == moved.applications().size();
+        return fits && !moved.applications().isEmpty() ? moved : file;
+    }
+
+    /** Saves a file in which an application has changed. When this returns, the sources have reported the change. */
+    synchronized void save(ApplicationFile file, String application) throws IOException {
+        Optional<DirectoryApplications> home =
+                common.filter(source -> source.directory().equals(file.directory()));
+        if (home.isEmpty()) {
+            openPrivateDirectory();
+        }
+        file.save();
+        home.or(() -> own).orElseThrow().changed(application);
+    }
+
+    @Override
+    public void close() {
+        own.ifPresent(DirectoryApplications::close);
+        worker.close();
+    }
+}

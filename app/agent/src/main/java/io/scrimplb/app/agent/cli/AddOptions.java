@@ -1,0 +1,195 @@
+package io.scrimplb.app.agent.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.PasswordPrompt;
+import io.scrimplb.app.core.config.ApplicationFlag;
+import io.scrimplb.app.model.schema.QuotedText;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** The options of {@code scrimp add} for everyday settings, and the keys of an application that they stand for. */
+final class AddOptions {
+    private static final String FILTERS = "filters";
+    private static final String FILES = "files";
+
+    /** Where Debian, Fedora and Arch Linux put the socket of php-fpm. On Debian, the first is a link to that of the installed version. */
+    private static final List<String> PHP_SOCKETS =
+            List.of("/run/php/php-fpm.sock", "/run/php-fpm/www.sock", "/run/php-fpm/php-fpm.sock");
+
+    private final CommandContext context;
+    private final Supplier<List<String>> users;
+    private final Supplier<List<String>> networks;
+    private final Supplier<List<String>> headers;
+    private final BooleanSupplier stripPrefix;
+    private final Supplier<Optional<String>> redirect;
+    private final BooleanSupplier spa;
+    private final BooleanSupplier php;
+
+    /** Adds the options to the command. */
+    AddOptions(CommandSpec spec, CommandContext context) {
+        this.context = context;
+        users = repeatable(
+                spec,
+                "--password",
+                "USER",
+                "Lets only users with a password in. Asks for this user's password, or reads a line of the standard input");
+        networks = repeatable(
+                spec,
+                "--allow",
+                "NETWORK",
+                "Lets only these addresses or networks in, such as 192.0.2.0/24 or private");
+        headers = repeatable(spec, "--header", "'NAME: VALUE'", "Sets a header in all responses");
+        stripPrefix = CommandSpecs.flag(spec, "Removes the application's path from each request", "--strip-prefix");
+        redirect = CommandSpecs.option(
+                spec,
+                "URL",
+                "Redirects all requests, so the application needs no target. Keeps their path and query, unless URL has a path",
+                "--redirect");
+        spa = CommandSpecs.flag(spec, "Answers with /index.html where the directory has no file", "--spa");
+        php = CommandSpecs.flag(
+                spec, "Runs the directory's scripts with php-fpm, and /index.php where it has no file", "--php");
+    }
+
+    private static Supplier<List<String>> repeatable(CommandSpec spec, String name, String label, String description) {
+        OptionSpec option = OptionSpec.builder(name)
+                .paramLabel(label)
+                .type(List.class)
+                .auxiliaryTypes(String.class)
+                .description(description + ". Repeatable")
+                .build();
+        spec.addOption(option);
+        return () -> CommandSpecs.<List<String>>value(option).orElse(List.of());
+    }
+
+    boolean redirects() {
+        return redirect.get().isPresent();
+    }
+
+    /**
+     * Returns the keys that the options change, each with its complete new value. May ask for passwords.
+     *
+     * @param present the keys that the application has now; a missing node if it is new
+     * @throws CommandFailure if an option is malformed, or does not fit the application
+     */
+    ObjectNode settings(ApplicationFlag flag, JsonNode present) throws IOException {
+        ObjectNode settings = JsonNodeFactory.instance.objectNode();
+        if (spa.getAsBoolean() || php.getAsBoolean()) {
+            settings.set(FILES, files(flag, present.path(FILES)));
+        }
+        ArrayNode before = settings.arrayNode();
+        if (present.has(FILTERS)) {
+            JsonNode written = present.get(FILTERS);
+            (written.isArray() ? written.valueStream() : Stream.of(written)).forEach(before::add);
+        }
+        ArrayNode filters = before.deepCopy();
+        changeFilters(filters);
+        if (!filters.equals(before)) {
+            settings.set(FILTERS, filters);
+        }
+        return settings;
+    }
+
+    private void changeFilters(ArrayNode filters) throws IOException {
+        if (!networks.get().isEmpty()) {
+            ArrayNode allowed = filter(filters, entry -> entry.has("allow") && !entry.has("unless"))
+                    .putArray("allow");
+            networks.get().stream()
+                    .flatMap(value -> Stream.of(value.split(",", -1)))
+                    .forEach(network -> allowed.add(network.strip()));
+        }
+        for (String header : headers.get()) {
+            String[] parts = header.split(":", 2);
+            if (parts.length < 2) {
+                throw usage("--header needs 'NAME: VALUE', not " + QuotedText.quote(header));
+            }
+            ObjectNode set = filter(filters, entry -> entry.has("headers") && !entry.has("unless"))
+                    .withObject("/headers/response/set");
+            String name = parts[0].strip();
+            set.properties()
+                    .removeIf(old ->
+                            old.getKey().equalsIgnoreCase(name) && !old.getKey().equals(name));
+            set.put(name, parts[1].strip());
+        }
+        if (stripPrefix.getAsBoolean()) {
+            filter(filters, entry -> entry.path("rewrite").isObject() && !entry.has("unless"))
+                    .withObject("/rewrite")
+                    .put("path", "/");
+        }
+        redirect.get()
+                .ifPresent(url -> filter(filters, entry -> entry.has("respond") && !entry.has("unless"))
+                        .putObject("respond")
+                        .put("status", 308)
+                        .put("location", location(url)));
+        // Last, so that nobody types a password before a mistake in another option is reported.
+        for (String user : users.get()) {
+            if (user.contains(":")) {
+                throw usage("--password takes only the name of the user, and then asks for the password");
+            }
+            String hash = new PasswordPrompt(context).hash("Password for " + QuotedText.line(user) + ": ");
+            filter(filters, entry -> entry.path("auth").has("users"))
+                    .withObject("/auth/users")
+                    .put(user, hash);
+        }
+    }
+
+    /** Returns the first matching filter that is not limited by {@code when}, or appends an empty one. */
+    private static ObjectNode filter(ArrayNode filters, Predicate<JsonNode> matches) {
+        return filters.valueStream()
+                .filter(entry -> !entry.has("when") && matches.test(entry))
+                .map(ObjectNode.class::cast)
+                .findFirst()
+                .orElseGet(filters::addObject);
+    }
+
+    private static String location(String url) {
+        String whole = url.contains("://") || url.startsWith("/") ? url : "https://" + url;
+        return whole.matches("[a-z]+://[^/?{]+/?") ? whole.replaceFirst("/$", "") + "{path}{query}" : whole;
+    }
+
+    private ObjectNode files(ApplicationFlag flag, JsonNode present) {
+        ObjectNode files = present.isObject() ? present.deepCopy() : JsonNodeFactory.instance.objectNode();
+        String directory = flag.target().isEmpty() ? present.path("dir").asText(present.asText()) : flag.target();
+        if (!directory.startsWith("/")) {
+            throw usage(
+                    "--spa and --php need a directory as the target, as in " + flag.name() + "=/srv/" + flag.name());
+        }
+        files.put("dir", directory);
+        if (spa.getAsBoolean()) {
+            files.put("fallback", "/index.html");
+        } else if (!files.has("fallback") && Files.exists(Path.of(directory, "index.php"))) {
+            files.put("fallback", "/index.php");
+        }
+        if (php.getAsBoolean() && !files.has("php")) {
+            files.put("php", "unix:" + phpSocket());
+        }
+        return files;
+    }
+
+    private static String phpSocket() {
+        return PHP_SOCKETS.stream()
+                .filter(socket -> Files.exists(Path.of(socket)))
+                .findFirst()
+                .orElseThrow(() -> new CommandFailure("php-fpm has no socket at " + PHP_SOCKETS.get(0)
+                        + "; install and start it, or leave out --php and set files.php with 'scrimp edit'"));
+    }
+
+    private static CommandFailure usage(String message) {
+        return new CommandFailure(ExitCode.USAGE, message);
+    }
+}

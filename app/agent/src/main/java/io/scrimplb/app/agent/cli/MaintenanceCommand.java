@@ -1,0 +1,61 @@
+package io.scrimplb.app.agent.cli;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.ProcessApi;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code scrimp maintenance}. The state is kept in the shared configuration, so it works wherever the application is defined. */
+public record MaintenanceCommand(CommandContext context) {
+    public CommandSpec spec() {
+        CommandSpec spec = CommandSpecs.create(
+                "maintenance",
+                "Shows a maintenance page in place of an application, or ends that.",
+                "",
+                "Examples:  scrimp maintenance blog on --message 'We are back at 18:00.'",
+                "           scrimp maintenance blog off",
+                "",
+                "Clients get 503 until you turn it off, also after a restart. Run it on a load",
+                "balancer.");
+        Supplier<Optional<String>> message = CommandSpecs.option(spec, "TEXT", "What clients read", "--message");
+        Supplier<Optional<String>> allowed = CommandSpecs.option(
+                spec, "NETWORKS", "Addresses or networks that still reach the application, with commas", "--allow");
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
+        Supplier<Optional<String>> named = CommandSpecs.argument(spec, "NAME", true, "The application");
+        Supplier<Optional<String>> state =
+                CommandSpecs.argument(spec, "on|off", true, "Begins or ends the maintenance");
+        return CommandSpecs.runs(spec, () -> {
+            String name = named.get().orElseThrow();
+            if (!List.of("on", "off").contains(state.get().orElseThrow())) {
+                throw new CommandFailure(ExitCode.USAGE, "write on or off after the name of the application");
+            }
+            boolean on = state.get().orElseThrow().equals("on");
+            ProcessApi balancer = context.loadBalancer(flags);
+            String document = "/api/v1/config/applications/" + ProcessApi.encoded(name);
+            // A maintenance can be ended while its application is gone.
+            if (on || balancer.find(document).isEmpty()) {
+                balancer.application(name);
+            }
+            ObjectNode patch = JsonNodeFactory.instance.objectNode();
+            if (on) {
+                ObjectNode maintenance = patch.putObject("maintenance").putNull("until");
+                message.get().ifPresent(text -> maintenance.put("message", text));
+                allowed.get()
+                        .ifPresent(text -> List.of(text.split(" *, *")).forEach(maintenance.putArray("allow")::add));
+            } else {
+                patch.putNull("maintenance");
+            }
+            balancer.patch(document + "?wait=true", patch);
+            context.out().println(name + (on ? " is closed for maintenance" : " is open again"));
+            return ExitCode.OK;
+        });
+    }
+}

@@ -1,0 +1,59 @@
+package io.scrimplb.app.core.cli;
+
+import io.scrimplb.app.core.config.Bcrypt;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.Optional;
+
+/** Asks for a new password. A password is never an argument of a command, because other users and the shell's history would see it. */
+public record PasswordPrompt(CommandContext context) {
+    /**
+     * Asks twice at a terminal, or else reads one line of the standard input. Returns the bcrypt hash.
+     *
+     * @throws CommandFailure if the password is empty or too long, or if the two entries differ
+     */
+    public String hash(String prompt) throws IOException {
+        byte[] password = password(prompt);
+        if (password.length == 0 || password.length > Bcrypt.MAX_PASSWORD_BYTES) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "the password is " + (password.length == 0 ? "empty" : "too long") + "; use 1 to "
+                            + Bcrypt.MAX_PASSWORD_BYTES + " bytes");
+        }
+        return Bcrypt.hash(password);
+    }
+
+    private byte[] password(String prompt) throws IOException {
+        Optional<Terminal.Modes> hidden = Terminal.hideInput();
+        if (hidden.isEmpty()) {
+            return line();
+        }
+        try (Terminal.Modes restored = hidden.get()) {
+            byte[] first = ask(prompt);
+            if (!Arrays.equals(first, ask("Once more: "))) {
+                throw new CommandFailure("the two passwords differ; try again");
+            }
+            return first;
+        }
+    }
+
+    private byte[] ask(String prompt) throws IOException {
+        context.err().print(prompt);
+        context.err().flush();
+        byte[] typed = line();
+        context.err().println();
+        return typed;
+    }
+
+    /** Bytes, so that the locale of this process changes nothing. Reads little more than a password can have. */
+    private static byte[] line() throws IOException {
+        ByteArrayOutputStream line = new ByteArrayOutputStream();
+        for (int next = System.in.read(); next >= 0 && next != '\n' && line.size() < 1024; next = System.in.read()) {
+            if (next != '\r') {
+                line.write(next);
+            }
+        }
+        return line.toByteArray();
+    }
+}

@@ -1,0 +1,290 @@
+package io.scrimplb.app.core.config;
+
+import com.fasterxml.jackson.core.JsonPointer;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.config.ApplicationDirectory.FileReading;
+import io.scrimplb.app.core.config.ApplicationDirectory.Located;
+import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.schema.ConfigNode;
+import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.schema.DocumentEditor;
+import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
+import io.scrimplb.app.model.schema.DocumentParser;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * One version of a file in an {@link ApplicationDirectory}, which has been checked as the directory would check it. The methods that change the
+ * text keep its comments and return a new version. Nothing reaches the disk before {@link #save}. Immutable.
+ */
+public final class ApplicationFile {
+    private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
+
+    /** The keys that say where an application runs. It can have only one of them. */
+    private static final List<String> TARGETS = List.of(
+            ApplicationSchema.APPLICATION_PORT.name(),
+            LocalTargetSchema.ADDRESS.name(),
+            LocalTargetSchema.FILES.name());
+
+    private final ApplicationDirectory directory;
+    private final FileReading reading;
+
+    ApplicationFile(ApplicationDirectory directory, FileReading reading) {
+        this.directory = directory;
+        this.reading = reading;
+    }
+
+    public ApplicationDirectory directory() {
+        return directory;
+    }
+
+    public Path path() {
+        return reading.file();
+    }
+
+    /** Empty if the file does not exist, or is to be deleted. */
+    public String text() {
+        return reading.text();
+    }
+
+    /** Returns a value that changes whenever the text does. */
+    public String revision() {
+        return UUID.nameUUIDFromBytes(text().getBytes(StandardCharsets.UTF_8)).toString();
+    }
+
+    /** One definition for each endpoint; none if the file is invalid. */
+    public List<ApplicationDefinition> applications() {
+        return reading.applications().stream().map(Located::application).toList();
+    }
+
+    /** The endpoints of one application. */
+    public List<ApplicationDefinition> endpoints(String name) {
+        return applications().stream().filter(one -> one.name().equals(name)).toList();
+    }
+
+    /** The mistakes that keep the file, or one of its applications, from being used. */
+    public List<ConfigProblem> errors() {
+        return ApplicationDirectory.combine(List.of(reading), List.of()).errors();
+    }
+
+    /** Returns a version with another text. */
+    public ApplicationFile withText(String text) {
+        return new ApplicationFile(directory, directory.read(path(), text));
+    }
+
+    /** Returns the version in which the file does not exist. */
+    public ApplicationFile deleted() {
+        return new ApplicationFile(directory, FileReading.empty(path()));
+    }
+
+    /** Returns the keys of an application's first entry as they are written, with numbers and booleans as strings. Empty if it is not valid. */
+    public Optional<JsonNode> keys(String name) {
+        try {
+            DocumentEditor editor = editor();
+            return entries(editor, name).stream()
+                    .findFirst()
+                    .filter(entry -> !endpoints(name).isEmpty())
+                    .map(editor::get);
+        } catch (UneditableException invalid) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Returns a version in which an application has the parts that a flag names, and then some further keys. Its other keys stay as they are.
+     *
+     * @param settings replace the keys with the same names; a null value removes its key
+     * @throws IllegalArgumentException if the flag has a target, but the application has several entries
+     */
+    public ApplicationFile with(ApplicationFlag flag, ObjectNode settings) throws UneditableException {
+        boolean isNew = text().isEmpty();
+        DocumentEditor editor = isNew ? new DocumentEditor("{}", true) : editor();
+        List<JsonPointer> entries =
+                isNew ? List.of(JsonPointer.empty()) : entries(editor, ApplicationVersion.nameIn(flag.name()));
+        if (entries.size() > 1 && !flag.target().isEmpty()) {
+            throw new IllegalArgumentException(
+                    path() + " has several entries for it; change their targets with: scrimp edit " + flag.name());
+        }
+        for (JsonPointer entry : entries) {
+            ObjectNode changes = changes(flag, editor.get(entry), isNew);
+            changes.setAll(settings);
+            for (Map.Entry<String, JsonNode> change : changes.properties()) {
+                JsonPointer key = entry.appendProperty(spelling(change.getKey(), editor.get(entry)));
+                if (change.getValue().isNull()) {
+                    editor.remove(key);
+                } else {
+                    editor.update(key, change.getValue());
+                }
+            }
+        }
+        return withText(isNew ? DocumentEditor.yaml((ObjectNode) editor.get(JsonPointer.empty())) : editor.text());
+    }
+
+    /** Translates a flag to the keys that it sets or removes. */
+    private ObjectNode changes(ApplicationFlag flag, JsonNode present, boolean isNew) {
+        ObjectNode changes = (ObjectNode) toJson(flag.toNode(ValueOrigin.DEFAULT));
+        boolean hasVersion = ApplicationVersion.versionIn(flag.name()).isPresent();
+        if (nameOf(present).equals(flag.name()) || !(isNew || hasVersion)) {
+            changes.remove(ApplicationSchema.NAME.name());
+        }
+        if (flag.domains().isEmpty()) {
+            changes.remove(ApplicationSchema.DOMAINS.name());
+        } else if (flag.paths().isEmpty()) {
+            changes.putNull(ApplicationSchema.PATHS.name());
+        }
+        if (!flag.target().isEmpty()) {
+            TARGETS.stream().filter(key -> !changes.has(key)).forEach(changes::putNull);
+        }
+        if (changes.hasNonNull(LocalTargetSchema.FILES.name())
+                && present.get(LocalTargetSchema.FILES.name()) instanceof ObjectNode files) {
+            changes.set(LocalTargetSchema.FILES.name(), files.put(LocalTargetSchema.DIR.name(), flag.target()));
+        }
+        if (changes.get(ApplicationSchema.BACKEND_TLS.name()) instanceof ObjectNode tls
+                && present.get(ApplicationSchema.BACKEND_TLS.name()) instanceof ObjectNode others) {
+            changes.set(ApplicationSchema.BACKEND_TLS.name(), others.setAll(tls));
+        }
+        return changes;
+    }
+
+    private static JsonNode toJson(ConfigNode node) {
+        if (node instanceof ConfigNode.Mapping mapping) {
+            ObjectNode object = NODES.objectNode();
+            mapping.entries().forEach((key, entry) -> object.set(key, toJson(entry.value())));
+            return object;
+        }
+        if (node instanceof ConfigNode.Sequence sequence) {
+            ArrayNode array = NODES.arrayNode();
+            sequence.elements().forEach(element -> array.add(toJson(element)));
+            return array.size() == 1 ? array.get(0) : array;
+        }
+        String text = ((ConfigNode.Scalar) node).text();
+        return text.matches("[1-9][0-9]{0,4}") ? NODES.numberNode(Integer.parseInt(text)) : NODES.textNode(text);
+    }
+
+    /** Returns the name under which an entry has a key already, since some keys have aliases. For a new key, that is the usual name. */
+    private static String spelling(String name, JsonNode entry) {
+        for (Key<?> key : ApplicationSchema.APPLICATION.keys()) {
+            if (key.matches(name)) {
+                String usual = key.equals(ApplicationSchema.APPLICATION_PORT) ? "port" : key.name();
+                return entry.propertyStream()
+                        .map(Map.Entry::getKey)
+                        .filter(key::matches)
+                        .findFirst()
+                        .orElse(usual);
+            }
+        }
+        return name;
+    }
+
+    /** Returns a version without an application. Its text is empty if no other application is left. */
+    public ApplicationFile without(String name) throws UneditableException {
+        if (endpoints(name).size() == applications().size()) {
+            return deleted();
+        }
+        DocumentEditor editor = editor();
+        List<JsonPointer> entries = entries(editor, name);
+        for (int i = entries.size() - 1; i >= 0; i--) {
+            editor.remove(entries.get(i));
+        }
+        return withText(editor.text());
+    }
+
+    private DocumentEditor editor() throws UneditableException {
+        return new DocumentEditor(text(), DocumentParser.isYaml(path().toString()));
+    }
+
+    private List<JsonPointer> entries(DocumentEditor editor, String name) {
+        JsonNode root = editor.get(JsonPointer.empty());
+        List<JsonPointer> entries = new ArrayList<>();
+        for (int i = 0; i < (root.isArray() ? root.size() : 1); i++) {
+            JsonPointer entry = root.isArray() ? JsonPointer.empty().appendIndex(i) : JsonPointer.empty();
+            if (ApplicationVersion.nameIn(nameOf(root.at(entry))).equals(name)) {
+                entries.add(entry);
+            }
+        }
+        return entries;
+    }
+
+    private String nameOf(JsonNode entry) {
+        return entry.path(ApplicationSchema.NAME.name())
+                .asText(ApplicationDirectory.defaultName(path()).orElseThrow());
+    }
+
+    /**
+     * Writes this version, or deletes the file if the text is empty. After a crash, the file has either its old or its new text. It keeps its
+     * permissions, and a new file is readable only by its owner and group, because it may contain password hashes.
+     *
+     * @throws IOException if the directory cannot be written, or if the file is a link
+     */
+    public void save() throws IOException {
+        if (text().isEmpty()) {
+            Files.deleteIfExists(path());
+        } else if (Files.isSymbolicLink(path())) {
+            throw new IOException("it is a link, so change the file that it leads to");
+        } else {
+            Path fresh = directory.path().resolve("." + UUID.randomUUID());
+            try {
+                write(fresh);
+                Files.move(fresh, path(), StandardCopyOption.ATOMIC_MOVE);
+            } finally {
+                Files.deleteIfExists(fresh);
+            }
+        }
+        try (FileChannel names = FileChannel.open(directory.path(), StandardOpenOption.READ)) {
+            names.force(true);
+        } catch (IOException unsupported) {
+            // Some systems cannot sync a directory. The change has been made all the same.
+        }
+    }
+
+    private void write(Path fresh) throws IOException {
+        try (FileChannel out = FileChannel.open(fresh, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+            // Others may write to the directory, and could replace the new file with a link.
+            PosixFileAttributeView view =
+                    Files.getFileAttributeView(fresh, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
+            if (view != null) {
+                copyPermissions(view);
+            }
+            ByteBuffer bytes = StandardCharsets.UTF_8.encode(text());
+            while (bytes.hasRemaining()) {
+                out.write(bytes);
+            }
+            out.force(true);
+        }
+    }
+
+    private void copyPermissions(PosixFileAttributeView fresh) throws IOException {
+        if (!Files.exists(path())) {
+            fresh.setPermissions(PosixFilePermissions.fromString("rw-r-----"));
+            return;
+        }
+        PosixFileAttributes old = Files.readAttributes(path(), PosixFileAttributes.class);
+        fresh.setPermissions(old.permissions());
+        try {
+            fresh.setGroup(old.group());
+            fresh.setOwner(old.owner());
+        } catch (IOException notPermitted) {
+            // Only root may give a file away. It then belongs to the user of this process.
+        }
+    }
+}
