@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.model.schema.EffectiveValue;
@@ -60,6 +61,20 @@ public record LoadedConfig(
             }
         }
         return merged;
+    }
+
+    /** Completes the values of an application with the timeouts of the load balancer that the application does not replace. */
+    public void addInheritedTimeouts(List<EffectiveValue> own) {
+        String section = TimeoutSchema.OWN_TIMEOUTS.name();
+        own.removeIf(value -> EffectiveValue.isWithin(value.path(), section) && value.text().equals(EffectiveValue.NOT_SET));
+        for (Key<?> key : List.of(TimeoutSchema.CONNECT, TimeoutSchema.FIRST_BYTE, TimeoutSchema.TUNNEL_IDLE)) {
+            String path = Values.join(section, key.name());
+            if (own.stream().noneMatch(value -> value.path().equals(path))) {
+                values.stream()
+                        .filter(value -> value.path().equals(Values.join(ScrimpSchema.LOAD_BALANCER_CONFIG.name(), path)))
+                        .forEach(value -> own.add(new EffectiveValue(path, value.text(), value.origin())));
+            }
+        }
     }
 
     /** Whether a key at the top has a value from the file, the environment or a flag. */

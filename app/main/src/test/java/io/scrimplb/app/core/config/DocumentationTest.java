@@ -91,7 +91,7 @@ final class DocumentationTest {
                 String text = (example.startsWith("filters:") ? "name: a\napplication-port: 3000\n" + example : example)
                         .replace("/etc/ssl/own-ca.pem", authority.toString());
                 JsonNode json = format.equals("json") ? JSON.readTree(text) : JSON.valueToTree(new Yaml().load(text));
-                if (json.isArray() || json.has("name")) {
+                if (json.isArray() || json.has("name") || json.has("domains")) {
                     Path applications = Files.createTempDirectory(directory, "apps");
                     Files.copy(authority, applications.resolve("ca.pem"));
                     Files.writeString(applications.resolve("example.scrimp." + format), text);

@@ -159,24 +159,12 @@ public final class EffectiveConfigResources {
                         name,
                         own == null ? null : own.text(),
                         own == null ? ValueOrigin.DEFAULT : offeredBy(own.member(), name, decided)));
-        inherit(values, decided);
+        loaded.get().addInheritedTimeouts(values);
         maintenance(name, decided, values);
         for (EndpointStatus endpoint : application.get().endpoints()) {
             endpoint(name, endpoint, decided, now.members(), values);
         }
         return json(values);
-    }
-
-    /** Fills in the keys for which the value of the load balancer applies. */
-    private void inherit(List<EffectiveValue> values, SharedConfig decided) {
-        Map<String, EffectiveValue> common = new HashMap<>();
-        loaded.get().valuesWith(decided).forEach(value -> common.put(value.path(), value));
-        values.replaceAll(value -> {
-            EffectiveValue inherited = common.get("load-balancer-config." + value.path());
-            return inherited != null && value.text().equals(EffectiveValue.NOT_SET)
-                    ? new EffectiveValue(value.path(), inherited.text(), inherited.origin())
-                    : value;
-        });
     }
 
     private static void maintenance(String name, SharedConfig decided, List<EffectiveValue> values) {
