@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class WireCodecTest {
     private static final String ID = "0b6f7c9e-2c4d-4e57-9d77-111111111111";
-    private final WireCodec codec = new WireCodec();
+    private final WireCodec codec = codecAt(90_000);
 
     private static WireCodec codecAt(long seconds) {
         return new WireCodec(Clock.fixed(Instant.ofEpochSecond(seconds), ZoneOffset.UTC));
@@ -50,9 +50,9 @@ class WireCodecTest {
 
     /** A negative age means that the backend's clock was set back after the container had been created. */
     @ParameterizedTest(name = "a container that is {0} s old")
-    @CsvSource({"0, 90000", "600, 89400", "601, 0", "-1, 0"})
-    void aNewContainerIsDatedByTheReceiversClock(long ageSeconds, long observedSeconds) {
-        NamedEndpoint claimed = new NamedEndpoint("web-1", null, null, 5_000_000, 123, false);
+    @CsvSource({"0, 90000, true", "600, 89400, true", "601, 89399, false", "-1, 0, false"})
+    void aContainerIsDatedByTheReceiversClock(long ageSeconds, long observedSeconds, boolean wasNew) {
+        NamedEndpoint claimed = new NamedEndpoint("web-1", null, null, 5_000_000, 123, true, false);
         Announcement announcement =
                 new Announcement(1, null, List.of(Application.named("web").at(80, claimed)));
         byte[] sent = codecAt(5_000 + ageSeconds).encode(new WireMessage.Announce(announcement));
@@ -61,7 +61,8 @@ class WireCodecTest {
 
         assertThat(((WireMessage.Announce) received.message()).announcement().applications())
                 .extracting(Application::endpoint)
-                .containsExactly(new NamedEndpoint("web-1", null, null, 5_000_000, observedSeconds * 1000, false));
+                .containsExactly(
+                        new NamedEndpoint("web-1", null, null, 5_000_000, observedSeconds * 1000, wasNew, false));
     }
 
     static List<WireMessage> messages() {
@@ -97,7 +98,8 @@ class WireCodecTest {
                                 full,
                                 full.at(
                                         80,
-                                        new NamedEndpoint("web-1", "172.17.0.2", range("172.17.0.0/16"), 7, 0, false)),
+                                        new NamedEndpoint(
+                                                "web-1", "172.17.0.2", range("172.17.0.0/16"), 7, 7, false, false)),
                                 full.closed(0),
                                 full.at(
                                         Application.NO_PORT,

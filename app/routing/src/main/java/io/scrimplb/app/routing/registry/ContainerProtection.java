@@ -16,11 +16,12 @@ import java.util.stream.Stream;
  * before. This also holds for a container on another machine, which could otherwise serve without protection as soon as the protected
  * machine fails.
  *
- * <p>The clocks of two machines may differ, so a new container can have an earlier creation time than an old one elsewhere. A container is
- * therefore also accepted if it was new when it was announced, and is the later one by the clock of the load balancer. Immutable.
+ * <p>The clocks of two machines may differ, so creation times are first compared by the clock of the load balancer. A container that is
+ * clearly the earlier one by that clock stays out. One that is clearly the later one is accepted if it was new when it was announced. In all
+ * other cases the clocks of the machines decide. Immutable.
  *
  * @param createdMillis when that container was created, in ms since 1970 by the clock of its machine
- * @param observedMillis the same by the clock of a load balancer; 0 if no container with those filters was announced while it was new
+ * @param observedMillis the same by the clock of a load balancer; 0 if it is not known
  * @param filters the {@link Offer.Container#filtersHash} of each spelling of those filters that has been seen
  * @param decidedAt the {@link io.scrimplb.app.routing.rollout.RolloutState#decidedAt} when it was recorded. A person's later decision for the
  *     version of an older container lets that container in
@@ -74,9 +75,19 @@ public record ContainerProtection(
     }
 
     boolean keepsOut(Offer.Container container) {
-        boolean observedLater = container.observedMillis() > observedMillis + MAX_DELAY_MILLIS;
-        return container.createdMillis() < createdMillis
-                && !observedLater
-                && !filters.contains(container.filtersHash());
+        return isOlder(container) && !filters.contains(container.filtersHash());
+    }
+
+    private boolean isOlder(Offer.Container container) {
+        if (observedMillis != 0 && container.observedMillis() != 0) {
+            long laterByMillis = container.observedMillis() - observedMillis;
+            if (laterByMillis < -MAX_DELAY_MILLIS) {
+                return true;
+            }
+            if (laterByMillis > MAX_DELAY_MILLIS && container.wasNew()) {
+                return false;
+            }
+        }
+        return container.createdMillis() < createdMillis;
     }
 }

@@ -58,9 +58,10 @@ record Offer(
      *
      * @param createdMillis as in {@link io.scrimplb.membership.NamedEndpoint}
      * @param observedMillis as in {@link io.scrimplb.membership.NamedEndpoint}
+     * @param wasNew as in {@link io.scrimplb.membership.NamedEndpoint}
      * @param filtersHash a hash of its own protective settings
      */
-    record Container(long createdMillis, long observedMillis, String filtersHash) {}
+    record Container(long createdMillis, long observedMillis, boolean wasNew, String filtersHash) {}
 
     /** The offer itself, or one offer for each of its entries. */
     List<Offer> byEndpoint() {

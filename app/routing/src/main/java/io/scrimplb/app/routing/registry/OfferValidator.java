@@ -222,6 +222,7 @@ final class OfferValidator {
         return new Offer.Container(
                 endpoint.createdMillis(),
                 endpoint.observedMillis(),
+                endpoint.wasNew(),
                 Offer.hash(protective.stream().sorted().toList()));
     }
 

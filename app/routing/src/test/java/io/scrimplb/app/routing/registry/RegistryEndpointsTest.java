@@ -111,7 +111,7 @@ final class RegistryEndpointsTest {
         Application container = BLOG.at(
                 80,
                 new NamedEndpoint(
-                        "web", "172.17.0.2", AddressRange.parse("172.17.0.0/16").orElseThrow(), 0, 0, false));
+                        "web", "172.17.0.2", AddressRange.parse("172.17.0.0/16").orElseThrow(), 0, 0, false, false));
 
         cluster.backendAt("far", "10.0.0.2", container);
         assertThat(endpoints()).isEmpty();

@@ -595,8 +595,46 @@ class RegistryProtectionTest {
 
     /** A container that is announced as soon as it has been created, when the load balancer's clock shows {@code observed} seconds. */
     private static Application newContainer(@Nullable String settings, int port, int created, int observed) {
+        return agedContainer(settings, port, created, observed, 0);
+    }
+
+    /** The same container, announced {@code age} seconds after it was created. */
+    private static Application agedContainer(@Nullable String settings, int port, int created, int observed, int age) {
         Application container = container(settings, null, port, created);
-        return container.at(port, container.endpoint().receivedAt(created * 1000L, observed * 1000L));
+        return container.at(port, container.endpoint().receivedAt((created + age) * 1000L, (observed + age) * 1000L));
+    }
+
+    @ParameterizedTest(name = "an open container that is {0} s old")
+    @ValueSource(ints = {200, 3600})
+    void anOlderContainerDoesNotTakeOverFromOneOnAMachineWhoseClockIsBehind(int age) {
+        cluster.backend("slow", newContainer(ALLOW, 3000, 2_800, 10_000))
+                .registry
+                .spec();
+        announce("slow", Claims.UNLIMITED);
+
+        cluster.backend("two", agedContainer(null, 3001, 10_060 - age, 10_060 - age, age));
+
+        assertThat(ports()).isEmpty();
+    }
+
+    /** A state directory of an earlier version holds only the creation time by the clock of the backend. */
+    @Test
+    void aRecentContainerDoesNotTakeOverFromALaterOneThatTheLoadBalancerHasNotDated() {
+        cluster.backend("one", container(ALLOW, null, 3000, 10_000)).registry.spec();
+
+        assertThat(run(agedContainer(null, 3001, 9_900, 9_900, 200))).isEmpty();
+    }
+
+    @Test
+    void anOlderContainerDoesNotBecomeTheNewerOneBecauseItsClockStoodStill() {
+        cluster.backend("one", newContainer(ALLOW, 3000, 10_000, 10_000))
+                .registry
+                .spec();
+        announce("one", Claims.UNLIMITED);
+
+        cluster.backend("two", agedContainer(null, 3001, 5_000, 90_000, 3_600));
+
+        assertThat(ports()).isEmpty();
     }
 
     @ParameterizedTest(name = "the first machine's clock at {0} s, the second one's at {1} s")
