@@ -55,6 +55,23 @@ make_machine_root() {
   say "a machine with systemd is ready"
 }
 
+# The machine of a user who already runs containers and PHP. BusyBox is the content of the containers.
+make_docker_root() {
+  [[ ! -d $roots/docker ]] || return 0
+  local new=$roots/docker.new
+  rm -rf --one-file-system "$new"
+  cp -a "$roots/machine" "$new"
+  cp /etc/resolv.conf "$new/etc/"
+  set_up "$new" '
+      apt-get install -y -q docker.io iptables php-fpm busybox-static dbus
+      apt-get satisfy -y -q "$0"
+    ' "$(sed -n 's/^Depends: //p' "$top/app/dist/debian/control")"
+  : >"$new/etc/machine-id"
+  : >"$new/etc/resolv.conf"
+  mv "$new" "$roots/docker"
+  say "a machine with Docker and PHP is ready"
+}
+
 # A JDK, Maven and a user. It trusts the authorities that were added to this machine, such as that of a Maven mirror.
 make_jdk_root() {
   [[ ! -d $roots/jdk ]] || return 0

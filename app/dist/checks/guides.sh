@@ -56,10 +56,10 @@ start_providers() {
   printf '203.0.113.1 %s\n%s blog.example.com\n' "${providers[*]}" $public >hosts
   echo '{ "pebble": { "listenAddress": ":14000", "managementListenAddress": ":15000", "httpPort": 80, "tlsPort": 443,
     "certificate": "providers.crt", "privateKey": "key.pem" } }' >pebble.json
-  in_network internet pebble-challtestsrv -dns01 127.0.0.1:8053 -http01 '' -https01 '' -tlsalpn01 '' \
+  in_network internet pebble-challtestsrv -dns01 203.0.113.1:53 -http01 '' -https01 '' -tlsalpn01 '' \
     -defaultIPv4 $public -defaultIPv6 '' >dns.log 2>&1 &
   # Without the faults that Pebble causes on purpose.
-  PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 in_network internet pebble -config pebble.json -dnsserver 127.0.0.1:8053 \
+  PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 in_network internet pebble -config pebble.json -dnsserver 203.0.113.1:53 \
     >pebble.log 2>&1 &
   await "Pebble" in_network internet curl --fail --noproxy '*' --insecure --output pebble.crt https://127.0.0.1:15000/roots/0
   commands_of $aws 1 | bash -e

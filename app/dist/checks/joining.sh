@@ -36,15 +36,17 @@ check_second_machine() {
   quietly on second apt-get install -y "/home/admin/${deb##*/}"
   in_network second python3 "$checks/application.py" 8082 2>/dev/null &
 
-  quietly on second systemd-run --unit stranger scrimp backend --join 203.0.113.5 --app shop=8082,shop.test
+  quietly on second systemd-run --unit stranger --property StateDirectory=stranger scrimp backend --join 203.0.113.5 --app shop=8082,shop.test
   await "the refusal of a stranger" journal_has second stranger "has a cluster-secret"
   quietly on second systemctl stop stranger
   [[ $(on server scrimp status) != *shop* ]] || fail "a stranger has announced an application"
 
   line=$(as_admin server sudo scrimp invite second-backend)
+  has "the printed command" "sudo scrimp backend --join" "$line"
   # shellcheck disable=SC2086
-  has "the pasted command" "has joined" "$(as_admin second sudo $line --app shop=8082,shop.test 2>&1)"
+  has "the pasted command" "has joined" "$(as_admin second $line --app shop=8082,shop.test 2>&1)"
   await "an answer of the second machine" has_endpoint shop
+  same "owner of the application's file" scrimplb-backend "$(on second stat -c %U /etc/scrimplb/apps.d/shop.yaml)"
   same "the backend's unit" "enabled" "$(on second systemctl is-enabled scrimplb-backend)"
 
   # The load balancer of 'server' refuses it, because it is for a backend and used.
@@ -55,9 +57,12 @@ check_second_machine() {
 
   line=$(as_admin server sudo scrimp invite second-lb --role lb)
   # shellcheck disable=SC2086
-  has "the pasted command" "has joined" "$(as_admin second sudo $line 2>&1)"
+  has "the pasted command" "has joined" "$(as_admin second $line 2>&1)"
+  await "the backend to leave apps.d to the new load balancer" on second test -e /run/scrimplb-backend.only-containers
+  same "owner of the application's file" scrimplb "$(on second stat -c %U /etc/scrimplb/apps.d/shop.yaml)"
   quietly on second systemctl restart scrimplb scrimplb-backend
-  await "the backend of the first machine at the second load balancer" prints Hello get http://203.0.113.6/
+  await "the application that has moved to the load balancer" has_endpoint shop
+  await "the application of the first machine at the second load balancer" prints Hello get http://203.0.113.6/
   check_owners second
   quietly on server scrimp revoke second-backend
   quietly on server scrimp revoke second-lb
@@ -70,7 +75,11 @@ has_endpoint() { on server scrimp status | grep "$1" && prints Hello get --heade
 check_lost_state() {
   local before
   # The load balancer serves apps.d by itself, so only this application shows that the backend is in the cluster.
-  echo ARGUMENTS=--app=beside=8081@8500 >"$(config arguments.backend)"
+  # It is a flag, because the state directory is deleted here.
+  printf '[Service]\nExecStart=\nExecStart=/usr/bin/scrimp backend --app beside=8081@8500\n' \
+    >"$work/server/root/home/admin/beside.conf"
+  on server install -D -m 644 /home/admin/beside.conf /run/systemd/system/scrimplb-backend.service.d/beside.conf
+  on server systemctl daemon-reload
   before=$(local_backend)
   on server systemctl stop scrimplb-backend
   on server rm -r /var/lib/scrimplb-backend
@@ -96,6 +105,8 @@ check_lost_state() {
   on server rm -r /var/lib/scrimplb
   quietly on server systemctl start scrimplb
   await "an answer at a load balancer that has lost its state" prints Hello get "$site:8500/"
+  on server rm -r /run/systemd/system/scrimplb-backend.service.d
+  on server systemctl daemon-reload
   say "the backend returns if either role loses its state, but not by itself after it was revoked"
 }
 

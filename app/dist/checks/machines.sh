@@ -25,11 +25,13 @@ connect_to_internet() {
   ip -n "$1" route add default via 203.0.113.1
 }
 
-# make_machine NAME: its files are in $work/NAME/root, and its network has its name.
+# make_machine NAME [docker]: its files are in $work/NAME/root, and its network has its name.
 make_machine() {
   local home=$work/$1
   mkdir -p "$home"/{changes,overlay,root}
-  mount -t overlay -o "lowerdir=$roots/machine,upperdir=$home/changes,workdir=$home/overlay,volatile" none "$home/root"
+  mount -t overlay -o "lowerdir=$roots/${2:-machine},upperdir=$home/changes,workdir=$home/overlay,volatile" none "$home/root"
+  # Docker's overlay file system cannot be on top of another one.
+  [[ ${2:-} != docker ]] || mkdir "$home/docker"
   echo "$1" >"$home/root/etc/hostname"
   printf '127.0.0.1 localhost\n127.0.1.1 %s\n' "$1" >"$home/root/etc/hosts"
   cp "$deb" "$home/root/home/admin/"
@@ -43,9 +45,14 @@ boot() {
     echo "$BASHPID" >"$group/cgroup.procs"
     # A machine may set the sysctl values of its own network.
     export SYSTEMD_NSPAWN_API_VFS_WRITABLE=network SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1
+    options=(--capability=CAP_NET_ADMIN)
+    if [[ -d $work/$1/docker ]]; then
+      options=(--capability=all --bind="$work/$1/docker:/var/lib/docker")
+      export SYSTEMD_SECCOMP=0
+    fi
     exec nsenter --net="/run/netns/$1" systemd-nspawn --quiet --boot --register=no --keep-unit --machine="$1" \
       --directory="$work/$1/root" --resolv-conf=off --timezone=off --link-journal=no --console=read-only \
-      --capability=CAP_NET_ADMIN
+      "${options[@]}"
   ) >"$work/$1/console" 2>&1 &
   nspawn_of[$1]=$!
   await "the start of the machine $1" has_booted "$1"

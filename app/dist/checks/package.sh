@@ -17,10 +17,13 @@ check_package() {
   check_admin_address
   check_reload
   check_upgrade
+  check_former_flags
   check_crash_and_stop
   check_second_machine
   check_lost_state
   check_one_service
+  check_failed_start
+  check_applications_directory
   check_restore
   check_removal
   check_open_cluster
@@ -91,6 +94,8 @@ check_start() {
   await "a healthy load balancer" on server scrimp healthcheck
   # The load balancer answers without it.
   await "the backend" on server scrimp healthcheck --admin-address 127.0.0.1:9495
+  has "variables of the backend" ONLY_CONTAINERS=true "$(on server cat "/proc/$(property scrimplb-backend MainPID)/environ" | tr '\0' ' ')"
+  same "owner of apps.d" scrimplb "$(on server stat -c %U /etc/scrimplb/apps.d)"
 
   local unit pid status
   # 400 is CAP_NET_BIND_SERVICE.
@@ -169,14 +174,14 @@ check_reload() {
   end_load "a reload that fails and one that succeeds"
 }
 
-# The same package as version 9.9.9.
+# make_newer_package MACHINE: the same package as version 9.9.9.
 make_newer_package() {
-  local tree=$work/newer
+  local tree=$work/$1/newer
   dpkg-deb --raw-extract "$deb" "$tree"
   sed -i 's/^Version: .*/Version: 9.9.9/' "$tree/DEBIAN/control"
   echo 'Implementation-Version: 9.9.9' >"$work/manifest"
   quietly jar --update --file "$tree/usr/share/scrimplb/scrimp-proxy.jar" --manifest "$work/manifest"
-  quietly dpkg-deb -Znone --build "$tree" "$work/server/root/home/admin/newer.deb"
+  quietly dpkg-deb -Znone --build "$tree" "$work/$1/root/home/admin/newer.deb"
 }
 
 versions() {
@@ -185,7 +190,7 @@ versions() {
 
 check_upgrade() {
   local before edited output
-  make_newer_package
+  make_newer_package server
   # As an older package left it.
   on server dpkg-statoverride --remove /etc/scrimplb
   on server dpkg-statoverride --add root scrimplb 0750 /etc/scrimplb
@@ -213,6 +218,26 @@ check_upgrade() {
   same "the answer after this upgrade" Hello "$(get "$site/")"
   echo "$edited" >"$(config scrimp.json)"
   say "an upgrade keeps the edited file; if that is wrong, the old processes go on"
+}
+
+# An earlier package kept the flags of the services in files of their own.
+check_former_flags() {
+  local output application
+  application=$(cat "$(config apps.d/hello.scrimp.json)")
+  echo 'ARGUMENTS=--app=hello=9 --app=former=8081@8701' >"$(config arguments.lb)"
+  echo 'ARGUMENTS=--app=hello=9@8703 --app=behind=8081@8702 --docker=traefik' >"$(config arguments.backend)"
+  start_load internet "$site/"
+  output=$(on server apt-get install -y --reinstall /home/admin/newer.deb 2>&1) || fail "the upgrade: $output"
+  await "the former flag of the load balancer" prints Hello get "$site:8701/"
+  await "the former flag of the backend" prints Hello get "$site:8702/"
+  end_load "an upgrade that converts flags"
+  same "files in /etc/scrimplb" "apps.d apps.d/former.yaml apps.d/hello.scrimp.json scrimp.json" \
+    "$(on server find /etc/scrimplb -mindepth 1 -printf '%P\n' | sort | xargs)"
+  same "the file that had taken the place of a flag" "$application" "$(cat "$(config apps.d/hello.scrimp.json)")"
+  same "the port of the flag that it had replaced" "" "$(on server ss -Hltn 'sport = 8703')"
+  has "the converted setting" "backend-config.docker.labels = [traefik]" "$(on server scrimp config show)"
+  quietly on server sh -c 'scrimp remove former && scrimp remove behind && scrimp backend --no-docker'
+  check_owners server
 }
 
 is_closed() { [[ -z $(on server ss -Hltn 'sport = 80') ]]; }
@@ -245,7 +270,7 @@ check_one_service() {
   # The running process has no native libraries, so it cannot be replaced.
   : >"$(config environment)"
   has "sudo scrimp lb without the native libraries" "Restarting the unit" \
-    "$(as_admin server sudo scrimp lb --app old=8081@8700 2>&1)"
+    "$(as_admin server sudo scrimp lb --no-docker --app old=8081@8700 2>&1)"
   await "the application of the flag" prints Hello get "$site:8700/"
   await "the backend to join" on server scrimp healthcheck --admin-address 127.0.0.1:9495
 
@@ -253,9 +278,10 @@ check_one_service() {
   quietly on server systemctl disable --now scrimplb-backend
   has "sudo scrimp add" "is served at" "$(as_admin server sudo scrimp add more=8081@8600)"
   # It reloads the unit.
-  has "sudo scrimp lb with other flags" "no longer has these flags: --app=old=8081@8700." \
-    "$(as_admin server sudo scrimp lb --app flag=8081@8700 2>&1)"
-  await "the application of the new flag" prints Hello get "$site:8700/"
+  quietly as_admin server sudo scrimp lb --no-docker --app flag=8081@8701
+  same "the application of the new flag" Hello "$(get "$site:8701/")"
+  same "the application of the earlier flag" Hello "$(get "$site:8700/")"
+  has "sudo scrimp remove for a flag" removed "$(as_admin server sudo scrimp remove flag)"
   same "an added application after a reload" Hello "$(get "$site:8600/")"
   has "sudo scrimp remove" removed "$(as_admin server sudo scrimp remove more)"
   end_load "the change from two services to one"
@@ -263,9 +289,39 @@ check_one_service() {
   say "the load balancer alone serves apps.d and added applications"
 }
 
+check_failed_start() {
+  local before
+  before=$(on server sh -c 'cat /etc/scrimplb/scrimp.json; ls -A /etc/scrimplb /etc/scrimplb/apps.d')
+  start_load internet "$site/"
+  # The application has this port, so the load balancer cannot open it.
+  ! as_admin server sudo scrimp lb --docker --app clash=8081/tcp@8081 >/dev/null 2>&1 || fail "a port is used twice"
+  end_load "a command that fails"
+  same "the files after this command" "$before" \
+    "$(on server sh -c 'cat /etc/scrimplb/scrimp.json; ls -A /etc/scrimplb /etc/scrimplb/apps.d')"
+}
+
+# as_service COMMAND...: with the user and the file system of the load balancer.
+as_service() {
+  on server nsenter --mount --target "$(property scrimplb MainPID)" setpriv --reuid scrimplb --regid scrimplb --init-groups "$@"
+}
+
+check_applications_directory() {
+  on server sh -ec 'mkdir /srv/site; printf Hello >/srv/site/index.html
+    umask 077; echo "{files: /srv/site, listen-port: 8702}" >/etc/scrimplb/apps.d/site.yaml'
+  await "a directory in /srv, from a file that root has written" prints Hello get "$site:8702/"
+  quietly as_admin server sudo scrimp validate
+  quietly as_admin server sudo scrimp add site --header 'X-Frame-Options: DENY'
+  has "the file of root after 'scrimp add'" X-Frame-Options "$(cat "$(config apps.d/site.yaml)")"
+  same "permissions of a file that the service has written" 640 "$(on server stat -c %a /etc/scrimplb/apps.d/old.yaml)"
+  same "what the service may write in /etc, besides apps.d" "" \
+    "$(as_service find /etc -path /etc/scrimplb/apps.d -prune -o ! -type l -writable -print 2>/dev/null || true)"
+  quietly as_admin server sudo scrimp remove site
+  say "the service shares apps.d with root, and writes nothing else in /etc"
+}
+
 check_restore() {
   # This machine has no engine, and the backend waits for one.
-  has "sudo scrimp backend --docker" "The unit scrimplb-backend runs" "$(as_admin server sudo scrimp backend --docker 2>&1)"
+  has "sudo scrimp backend --docker" "The service scrimplb-backend runs" "$(as_admin server sudo scrimp backend --docker 2>&1)"
   quietly on server scrimp backup /home/admin/backup.zip
   on server systemctl stop scrimplb-backend scrimplb
   on server find /var/lib/scrimplb /var/lib/scrimplb-backend /etc/scrimplb -mindepth 1 -delete
@@ -274,7 +330,7 @@ check_restore() {
   quietly on server systemctl start scrimplb scrimplb-backend
   await "the application of the flag after a restoration" prints Hello get "$site:8700/"
   await "the backend after a restoration" on server scrimp healthcheck --admin-address 127.0.0.1:9495
-  say "'sudo scrimp backend --docker' starts its unit, and a backup brings back both roles with their flags"
+  say "'sudo scrimp backend --docker' starts its unit, and a backup brings back both roles with their settings"
 }
 
 # Files with our name or of our user. Whatever else is new belongs to Java.
@@ -291,7 +347,7 @@ check_removal() {
   has "the archive before the purge" "apt-get purge" "$(on server /home/admin/install 2>&1 || true)"
   quietly on server apt-get purge -y scrimplb
   same "files after the purge" \
-    "/etc/scrimplb /etc/scrimplb/apps.d /etc/scrimplb/apps.d/hello.scrimp.json /etc/scrimplb/environment" "$(leftovers)"
+    "$(echo /etc/scrimplb{,/apps.d,/apps.d/hello.scrimp.json,/apps.d/old.yaml,/environment})" "$(leftovers)"
   same "user and group after the purge" "" "$(on server grep scrimplb /etc/passwd /etc/group /var/lib/dpkg/statoverride || true)"
   say "the purge leaves only the files that the user wrote"
 }

@@ -6,6 +6,7 @@ import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.Caller;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.config.ScrimpSchema;
 import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.store.credentials.AccessControl;
@@ -176,7 +177,8 @@ public final class CredentialResources {
                         text.apply("hosts").map(TokenFlags::hosts).orElse(List.of()))
                 .thenApply(made -> {
                     String invitation = made.result().reveal();
-                    String command = "scrimp " + IssuedCredential.label(role) + " --join " + invitation;
+                    String command = (ScrimpSchema.IS_PACKAGED ? "sudo scrimp " : "scrimp ")
+                            + IssuedCredential.label(role) + " --join " + invitation;
                     List<String> hosts = made.result().addresses().stream()
                             .map(Seed::hostPort)
                             .toList();

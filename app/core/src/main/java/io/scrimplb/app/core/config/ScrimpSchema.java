@@ -22,6 +22,9 @@ import java.util.Optional;
 
 /** The top-level keys of the configuration. Large objects have their own schemas, and {@link ConfigSchema} adds those of the feature modules. */
 public final class ScrimpSchema {
+    /** Whether the program was installed with its systemd services. Its start script then sets this property for every command. */
+    public static final boolean IS_PACKAGED = Boolean.getBoolean("scrimp.packaged");
+
     static final Key<Boolean> LB = Key.of(
             "lb",
             ScalarTypes.BOOLEAN,
@@ -128,10 +131,12 @@ public final class ScrimpSchema {
             "Directory with *.yaml, *.yml and *.json files, each with one application or a list of"
                     + " them. Changes apply without a restart. The files cannot read the environment, and links that"
                     + " lead out of the directory are not followed.");
-    static final Key<List<Path>> ALLOWED_DIRS = Key.of(
-            "allowed-dirs",
-            new ListType<>("directories", LocalTargetSchema.DIRECTORY),
-            "Directories within which the files of application-config-dir may name directories and Unix sockets. Default: none.");
+    static final Key<List<Path>> ALLOWED_DIRS = withPackagedDefault(
+            "/srv,/var/www,/run/php",
+            Key.of(
+                    "allowed-dirs",
+                    new ListType<>("directories", LocalTargetSchema.DIRECTORY),
+                    "Directories within which the files of application-config-dir may name directories and Unix sockets. Default: none; in the Debian package and the installed archive, /srv, /var/www and /run/php."));
     static final Key<List<Values>> APPLICATIONS = Key.of(
             "applications",
             new ListType<>("applications", ApplicationSchema.APPLICATION),
@@ -184,6 +189,10 @@ public final class ScrimpSchema {
             BACKEND_CONFIG);
 
     private ScrimpSchema() {}
+
+    private static <T> Key<T> withPackagedDefault(String text, Key<T> key) {
+        return IS_PACKAGED ? key.defaultsTo(text) : key;
+    }
 
     /** The type of {@code backend-config}, with the sections of the feature modules. */
     static ObjectType backendWith(List<Key<?>> sections) {

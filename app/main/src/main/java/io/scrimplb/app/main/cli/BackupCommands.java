@@ -33,7 +33,7 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code scrimp backup} and {@code scrimp restore}. They work on files, so they need no running process. */
 record BackupCommands(CommandContext context) {
-    /** Besides the configuration, the package keeps the flags and variables of its services here. */
+    /** Besides the configuration, the package keeps the variables of its services here. */
     private static final Path PACKAGE_CONFIGURATION = Path.of("/etc/scrimplb");
 
     CommandSpec backup() {

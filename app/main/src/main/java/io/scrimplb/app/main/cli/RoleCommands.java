@@ -68,6 +68,7 @@ record RoleCommands(CommandContext context) {
                 .withJoin("An invitation, or the address of a load balancer. Default port: 9999. Repeatable")
                 .withApplications()
                 .withDocker()
+                .withNoDocker()
                 .withOnlyContainers()
                 .withTunnel()
                 .withAdminAddress();

@@ -172,11 +172,12 @@ final class ScrimpProgram {
             case "config" ->
                 CommandSpecs.group(
                                 "config",
-                                "Shows the configuration.",
-                                "a command is missing; use 'scrimp config show' or 'scrimp config schema'",
+                                "Shows or changes the configuration.",
+                                "a command is missing; use 'scrimp config show', 'scrimp config set' or 'scrimp config schema'",
                                 "",
                                 "Example:  scrimp config show -c scrimp.json")
                         .addSubcommand("show", new ConfigCommands(context).show())
+                        .addSubcommand("set", new ConfigSetCommand(context).spec())
                         .addSubcommand("schema", new ConfigCommands(context).schema());
             case "invite" -> new InviteCommand(context).spec();
             case "members" -> new MemberCommands(context).members();

@@ -136,7 +136,7 @@ class CommandLineTest {
                 "lb --admin-address 9494 | scrimp: Invalid value for option '--admin-address': must be host:port such"
                         + " as 10.0.0.7:8080 or [fd00::7]:8080, not \"9494\" | scrimp lb",
                 "config sho | scrimp: unknown command 'sho' (did you mean 'show'?) | scrimp config",
-                "config | scrimp: a command is missing; use 'scrimp config show' or 'scrimp config schema' | scrimp config",
+                "config | scrimp: a command is missing; use 'scrimp config show', 'scrimp config set' or 'scrimp config schema' | scrimp config",
                 "token | scrimp: a command is missing; use 'scrimp token create' or 'scrimp token list' | scrimp token",
                 "token creat | scrimp: unknown command 'creat' (did you mean 'create'?) | scrimp token",
                 "secret extra | scrimp: unknown command 'extra' |" + " scrimp secret",

@@ -1,0 +1,171 @@
+package io.scrimplb.app.core.config;
+
+import com.fasterxml.jackson.core.JsonPointer;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.BooleanNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.scrimplb.app.model.schema.ConfigNode;
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.schema.ConfigNode.Scalar;
+import io.scrimplb.app.model.schema.ConfigNode.Sequence;
+import io.scrimplb.app.model.schema.ConfigProblem;
+import io.scrimplb.app.model.schema.DocumentEditor;
+import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
+import io.scrimplb.app.model.schema.DocumentParser;
+import io.scrimplb.app.model.schema.EffectiveValue;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.ValueOrigin;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Writes the values of command-line flags into the configuration file. The file keeps its comments, its owner and its permissions. No other
+ * setting is removed: the values of a list are added to those that the file already has.
+ */
+public final class SavedFlags {
+    private SavedFlags() {}
+
+    /**
+     * Saves the flags of a request. The file is replaced as a whole, and only if its new text is valid.
+     *
+     * @param request has no applications and no invitation, because these are not settings
+     * @param file the file that the loader finds for the request
+     * @throws ConfigException if the result would be invalid, or if a flag would have no effect or replace another setting
+     * @throws IOException if the file cannot be written; it is then unchanged
+     */
+    public static void save(ConfigLoader loader, LoadRequest request, Path file) throws ConfigException, IOException {
+        LoadedConfig wanted = loader.load(request);
+        ValueOrigin wholeFile = new ValueOrigin.InFile(file.toString(), 0, 0);
+        ProblemList problems = new ProblemList();
+        String before =
+                SourceFile.read(file, wholeFile, "", problems).orElseThrow(() -> new ConfigException(problems.list()));
+        Mapping flags = request.overrides().over(loader.schema(), request.role(), Mapping.empty(ValueOrigin.DEFAULT));
+        String after;
+        try {
+            DocumentEditor editor = new DocumentEditor(before, DocumentParser.isYaml(file.toString()));
+            checkKeepsProvider(editor, flags, wholeFile);
+            merge(editor, JsonPointer.empty(), flags);
+            after = editor.text();
+        } catch (UneditableException e) {
+            throw problem(
+                    wholeFile,
+                    "",
+                    "cannot be changed, because " + e.getMessage() + "; write the settings into it yourself");
+        }
+        if (after.equals(before)) {
+            checkNotOverridden(wanted, withoutFlags(loader, request, file));
+            return;
+        }
+        Path real = file.toRealPath();
+        // The ending of the name decides whether it is read as YAML.
+        Path fresh = Files.createTempFile(real.getParent(), ".", "." + file.getFileName());
+        try {
+            Files.writeString(fresh, after, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+            checkNotOverridden(wanted, withoutFlags(loader, request, fresh));
+            copyPermissions(real, fresh);
+            Files.move(fresh, real, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(fresh);
+        }
+    }
+
+    private static LoadedConfig withoutFlags(ConfigLoader loader, LoadRequest request, Path file)
+            throws ConfigException {
+        return loader.load(new LoadRequest(Optional.of(file), request.role(), Overrides.NONE));
+    }
+
+    private static void checkKeepsProvider(DocumentEditor editor, Mapping flags, ValueOrigin file)
+            throws ConfigException {
+        String key = ScrimpSchema.PROVIDER.name();
+        JsonNode present = editor.get(JsonPointer.empty().appendProperty(key));
+        Optional<Scalar> wanted = flags.find(ScrimpSchema.PROVIDER, Scalar.class);
+        if (wanted.isPresent()
+                && present.isTextual()
+                && !present.asText().equalsIgnoreCase(wanted.get().text())) {
+            throw problem(
+                    file,
+                    key,
+                    "would be replaced by --join HOST; leave out the flag, or first remove provider and provider-config");
+        }
+    }
+
+    /** A flag overrides a variable, but a value in the file does not. */
+    private static void checkNotOverridden(LoadedConfig wanted, LoadedConfig saved) throws ConfigException {
+        Map<String, Set<String>> flagged = wanted.values().stream()
+                .filter(value -> value.origin() instanceof ValueOrigin.Flag)
+                .collect(Collectors.groupingBy(
+                        EffectiveValue::path, Collectors.mapping(EffectiveValue::text, Collectors.toSet())));
+        for (EffectiveValue value : saved.values()) {
+            boolean inFile = value.origin() instanceof ValueOrigin.InFile in
+                    && in.file().equals(saved.file().orElseThrow().toString());
+            if (!inFile
+                    && flagged.containsKey(value.path())
+                    && !flagged.get(value.path()).contains(value.text())) {
+                throw problem(
+                        value.origin(),
+                        value.path(),
+                        "would override the saved flag; change or remove this variable instead");
+            }
+        }
+    }
+
+    private static void merge(DocumentEditor editor, JsonPointer path, ConfigNode node) throws UneditableException {
+        if (node instanceof Mapping mapping) {
+            for (Map.Entry<String, ConfigNode.Entry> entry : mapping.entries().entrySet()) {
+                merge(
+                        editor,
+                        path.appendProperty(entry.getKey()),
+                        entry.getValue().value());
+            }
+        } else if (node instanceof Sequence sequence) {
+            for (ConfigNode element : sequence.elements()) {
+                append(editor, path, ((Scalar) element).text());
+            }
+        } else {
+            String text = ((Scalar) node).text();
+            boolean isBoolean = text.equals("true") || text.equals("false");
+            editor.set(path, isBoolean ? BooleanNode.valueOf(text.equals("true")) : TextNode.valueOf(text));
+        }
+    }
+
+    /** Adds an element to a list that lacks it. The list may be missing, or be written as its only element. */
+    private static void append(DocumentEditor editor, JsonPointer path, String element) throws UneditableException {
+        JsonNode present = editor.get(path);
+        TextNode value = TextNode.valueOf(element);
+        if (present.equals(value) || present.valueStream().anyMatch(value::equals)) {
+            return;
+        }
+        if (present.isArray()) {
+            editor.set(path.appendIndex(present.size()), value);
+        } else {
+            ArrayNode list = JsonNodeFactory.instance.arrayNode();
+            editor.set(path, (present.isTextual() ? list.add(present) : list).add(value));
+        }
+    }
+
+    private static void copyPermissions(Path from, Path to) throws IOException {
+        PosixFileAttributeView view = Files.getFileAttributeView(to, PosixFileAttributeView.class);
+        if (view != null) {
+            PosixFileAttributes attributes = Files.readAttributes(from, PosixFileAttributes.class);
+            view.setOwner(attributes.owner());
+            view.setGroup(attributes.group());
+            view.setPermissions(attributes.permissions());
+        }
+    }
+
+    private static ConfigException problem(ValueOrigin origin, String path, String message) {
+        return new ConfigException(List.of(new ConfigProblem(origin, path, message)));
+    }
+}

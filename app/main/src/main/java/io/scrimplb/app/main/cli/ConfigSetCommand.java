@@ -1,0 +1,148 @@
+package io.scrimplb.app.main.cli;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.config.AllowedDirs;
+import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.core.config.ApplicationDirectory;
+import io.scrimplb.app.core.config.ApplicationFile;
+import io.scrimplb.app.core.config.ApplicationFlag;
+import io.scrimplb.app.core.config.BackendConfig;
+import io.scrimplb.app.core.config.LoadRequest;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.core.config.SavedFlags;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.Invitation;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** {@code scrimp config set}, which the package also uses for the flags of {@code sudo scrimp lb} and {@code sudo scrimp backend}. */
+record ConfigSetCommand(CommandContext context) {
+    CommandSpec spec() {
+        CommandSpec spec = CommandSpecs.create(
+                "set",
+                "Saves flags of lb or backend in the configuration file.\nThe file keeps its comments and its other"
+                        + " settings, and is changed only if the result is valid.",
+                "",
+                "Example:  scrimp config set lb --acme me@example.com --docker",
+                "",
+                "The settings apply from the next start. With the package, 'sudo scrimp lb FLAGS'",
+                "saves them and applies them at once.");
+        Supplier<Optional<String>> role = CommandSpecs.argument(spec, "ROLE", true, "lb or backend");
+        ConfigFlags flags = new ConfigFlags(spec)
+                .withJoin("Adds the address of a load balancer to join. An invitation cannot be saved. Repeatable")
+                .withAcme()
+                .withDocker()
+                .withNoDocker()
+                .withTunnel();
+        // For the upgrade from a package that kept the --app flags of its services.
+        OptionSpec formerApplications = OptionSpec.builder("--former-app")
+                .hidden(true)
+                .type(List.class)
+                .auxiliaryTypes(ApplicationFlag.class)
+                .converters(CommandSpecs.checked(ApplicationFlag::parse))
+                .build();
+        spec.addOption(formerApplications);
+        return CommandSpecs.runs(spec, () -> {
+            LoadRequest request = flags.request(Optional.of(parseRole(role.get().orElseThrow())));
+            Optional<List<ApplicationFlag>> former = CommandSpecs.value(formerApplications);
+            if (former.isPresent()) {
+                convert(
+                        former.get(),
+                        context.loader().load(request),
+                        request.role().orElseThrow());
+                return ExitCode.OK;
+            }
+            check(request);
+            Path file = context.loader()
+                    .find(flags.file())
+                    .orElseThrow(() -> new CommandFailure(
+                            ExitCode.CONFIGURATION, "no configuration file found; name one with -c FILE"));
+            try {
+                SavedFlags.save(context.loader(), request, file);
+            } catch (IOException e) {
+                throw new CommandFailure(file + " is not changed: " + IoErrorText.text(e)
+                        + (e instanceof AccessDeniedException ? "; run this with sudo" : ""));
+            }
+            context.out().println("Saved in " + file + ".");
+            return ExitCode.OK;
+        });
+    }
+
+    private static Role parseRole(String text) {
+        return switch (text) {
+            case "lb" -> Role.LOAD_BALANCER;
+            case "backend" -> Role.BACKEND;
+            default -> throw new CommandFailure(ExitCode.USAGE, "ROLE must be lb or backend");
+        };
+    }
+
+    private static void check(LoadRequest request) {
+        Overrides flags = request.overrides();
+        if (flags.equals(Overrides.NONE)) {
+            throw new CommandFailure(ExitCode.USAGE, "there is nothing to save; give a flag such as --acme EMAIL");
+        }
+        if (flags.join().stream().anyMatch(Invitation::isMeant)) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "an invitation works only once, so it is not saved; give it to lb or backend");
+        }
+        if (flags.acme().isPresent() && request.role().orElseThrow() == Role.BACKEND) {
+            throw new CommandFailure(ExitCode.USAGE, "--acme is a flag of lb, not of backend");
+        }
+    }
+
+    /**
+     * Writes a file for each application, where {@code scrimp add} would write it. This cannot be left to that command, because the files must
+     * exist before the next process takes over. A flag is dropped if a file has already taken its place.
+     */
+    private static void convert(List<ApplicationFlag> flags, LoadedConfig loaded, Role role)
+            throws IOException, UneditableException {
+        BackendConfig backend = loaded.config().backend();
+        Path state = role == Role.BACKEND
+                ? StateDirectory.usual()
+                : loaded.config().loadBalancer().tls().statePath();
+        ApplicationDirectory own =
+                new ApplicationDirectory(state.resolve("apps.d"), AllowedDirs.ANY, backend.allowedUnits());
+        Optional<ApplicationDirectory> common = backend.applicationDirectory();
+        ObjectNode noSettings = JsonNodeFactory.instance.objectNode();
+        for (ApplicationFlag flag : flags) {
+            String name = flag.toConfig().name();
+            if (common.flatMap(directory -> directory.find(name))
+                    .or(() -> own.find(name))
+                    .isPresent()) {
+                continue;
+            }
+            if (backend.applications().stream().map(ApplicationDefinition::name).anyMatch(name::equals)) {
+                throw new CommandFailure(
+                        ExitCode.CONFIGURATION,
+                        name + " is defined both by --app and in backend-config.applications; write the target and the"
+                                + " domains of the flag into the configuration file");
+            }
+            ApplicationFile file = common.filter(directory -> Files.isWritable(directory.path()))
+                    .orElse(own)
+                    .create(name)
+                    .with(flag, noSettings);
+            if (!file.errors().isEmpty()) {
+                file = own.create(name).with(flag, noSettings);
+            }
+            Files.createDirectories(file.directory().path());
+            file.save();
+        }
+    }
+}
