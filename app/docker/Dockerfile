@@ -40,6 +40,8 @@ COPY --from=runtime /out/java /opt/java
 COPY --from=runtime /out/native /usr/java/packages/lib
 COPY --from=build /out/scrimp-proxy.jar /usr/share/scrimplb/scrimp-proxy.jar
 COPY --chmod=0755 app/dist/scrimp app/docker/with-secret /usr/bin/
+# It comes before /usr/bin/scrimp in the PATH, also for the health check and for 'docker exec'.
+COPY --chmod=0755 app/docker/drop-root /usr/local/bin/scrimp
 ENV JAVA_HOME=/opt/java LANG=C.UTF-8
 # The user's number is fixed, for the owners of volumes, and high, so that it is nobody's on the host.
 RUN useradd --uid 10001 --user-group --no-log-init --home-dir /data --shell /bin/false scrimplb \

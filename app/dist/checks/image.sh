@@ -22,7 +22,7 @@ default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
 [engine]
 runtime = "crun"
 cgroup_manager = "cgroupfs"
-events_logger = "none"
+events_logger = "file"
 [network]
 network_backend = "netavark"
 network_config_dir = "$work/networks"
@@ -59,7 +59,9 @@ engine() { in_network docker-host timeout "$patience" podman "$@"; }
 
 # As Docker, which gives a read-only container no /tmp.
 compose() {
-  quietly in_network docker-host timeout "$patience" podman-compose --project-name "$1" --file "$docker/$2" \
+  local file=$2
+  [[ $file == /* ]] || file=$docker/$file
+  quietly in_network docker-host timeout "$patience" podman-compose --project-name "$1" --file "$file" \
     --podman-run-args=--read-only-tmpfs=false "${@:3}"
 }
 
@@ -79,8 +81,37 @@ check_images() {
   has "version of the image" " $version" "$(engine run --rm --network none scrimp-lb --version)"
 
   check_features
+  check_one_container
   check_fleet one compose.yaml lb:8080
   check_fleet two two-load-balancers.yaml lb-a:8080 lb-b:8081
+}
+
+# One container finds another one by its label. Nobody tells it the group of the socket.
+check_one_container() {
+  local socket=$work/engine.sock file=$work/one-container.yaml lb=single_lb_1 service
+  in_network docker-host podman system service --time 0 "unix://$socket" &
+  await "the socket of the engine" test -S "$socket"
+  service=$(in_network docker-host ss --no-header --unix --listening --processes src "$socket" | grep -o 'pid=[0-9]*' | head -n 1)
+  chgrp 4711 "$socket"
+  chmod 660 "$socket"
+  sed "s|- /var/run/docker.sock:|- $socket:|" "$docker/one-container.yaml" >"$file"
+  compose single "$file" up --detach
+  quietly engine run --detach --name labelled --no-healthcheck --network web --label scrimp.domains=hello.test --label scrimp.port=9000 \
+    --entrypoint /opt/java/bin/java scrimp-lb-hello -cp /opt/hello Hello 9000 labelled
+  await "an answer of the labelled container" in_network docker-host \
+    curl --silent --fail --noproxy '*' --max-time 20 --header 'Host: hello.test' http://127.0.0.1/
+  await "the health check of $lb" engine healthcheck run $lb
+  local process
+  process=$(engine exec $lb cat /proc/1/status | tr -s '\t' ' ')
+  has "user of $lb" "Uid: 10001 10001 10001" "$process"
+  has "groups of $lb" "Groups: 4711" "$process"
+  has "capabilities of $lb" "CapPrm: 0000000000000000" "$process"
+  has "the status of $lb" hello.test "$(engine exec $lb scrimp status)"
+  quietly engine rm --force --time 0 labelled
+  stop_container $lb 40
+  compose single "$file" down
+  kill "${service#pid=}"
+  say "one-container.yaml: a labelled container is served, and the load balancer is not root"
 }
 
 # How many backends answer 12 requests.

@@ -114,6 +114,34 @@ class ContainersIT {
     }
 
     @Test
+    @Tag(Part.SCENARIOS)
+    void theContainersOfABackendOnThisMachineAreReachedDirectlyAlsoWhileItRestarts() throws Exception {
+        ScriptedEngine engine = rig.closing(new ScriptedEngine(directory));
+        engine.listen();
+        endpoint("127.0.0.2");
+        engine.run(container("web", "127.0.0.2", port, "scrimp.domains=a.test", "scrimp.listen-port=" + listenPort));
+        Path file = site.backendFile(config -> config.put("cluster-secret", SECRET)
+                .putObject("backend-config")
+                .put("tunnel", "auto")
+                .putObject("docker")
+                .put("socket", "unix:" + engine.socket()));
+
+        Backend first = rig.closing(Backend.start(Site.load(file, Role.BACKEND)));
+        assertThat(awaitEndpoints("web", 1)).containsExactly("127.0.0.2:" + port);
+        awaitAnswers("a.test", "/", "127.0.0.2");
+        first.close();
+        assertThat(post("/")).endsWith("127.0.0.2 close");
+        rig.closing(Backend.start(Site.load(file, Role.BACKEND)));
+        assertThat(post("/")).endsWith("127.0.0.2 close");
+
+        Waiting.until(
+                "the status shows one machine",
+                () -> rig.scrimp("status").environment("STATE_DIRECTORY", state().toString()).run().stdout().stream()
+                        .anyMatch(line -> line.contains("load balancer, backend")));
+        assertThat(balancer.process().stderr()).noneMatch(line -> line.contains("is reached directly now"));
+    }
+
+    @Test
     void containersComeAndGoBehindATunnel() throws Exception {
         ScriptedEngine engine = rig.closing(new ScriptedEngine(directory));
         engine.listen();

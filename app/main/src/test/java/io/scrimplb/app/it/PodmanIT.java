@@ -114,7 +114,7 @@ class PodmanIT {
                 .start();
         create(podman, "web-1", "one");
         podman.command("start", "web-1");
-        balancer.awaitLog(":80 is reached directly now");
+        balancer.awaitLog("application web: routed");
         Scrimp posters = rig.main(Posters.class, fabric, "host", "80", "shop.test");
         awaitAnswer(posters, "web-1 one");
 
@@ -144,6 +144,71 @@ class PodmanIT {
                 "POSTs while containers came and went",
                 posters.awaitStdout(line -> line.startsWith("sent "), "its sum"));
         assertThat(posters.stdout()).noneMatch(line -> line.startsWith("failed"));
+    }
+
+    @Test
+    void aLoadBalancerServesContainersItselfAndLosesNoPostWhileItOrTheyAreReplaced() throws Exception {
+        Fabric fabric = rig.closing(Fabric.createOrSkip());
+        fabric.server("host", 11);
+        Podman podman = new Podman(rig, fabric, "host", directory);
+        podman.image("one", APPLICATION.replace("VERSION", "one"));
+        podman.image("two", APPLICATION.replace("VERSION", "two"));
+        create(podman, "web-1", "one");
+        podman.command("start", "web-1");
+        Scrimp first = balancerWithContainers(fabric, podman);
+        first.awaitLog("load balancer ready");
+        Scrimp posters = rig.main(Posters.class, fabric, "host", "80", "shop.test");
+        awaitAnswer(posters, "web-1 one");
+
+        Scrimp second = balancerWithContainers(fabric, podman, "--replace");
+        assertThat(first.awaitExit()).as(first::report).isZero();
+        create(podman, "web-2", "two");
+        podman.command("stop", "web-1");
+        podman.command("rm", "web-1");
+        podman.command("start", "web-2");
+        awaitAnswer(posters, "web-2 two");
+
+        posters.say("end");
+        posters.awaitStdout(line -> line.startsWith("sent "), "its sum");
+        assertThat(posters.stdout()).noneMatch(line -> line.startsWith("failed"));
+        assertThat(lines(second, "equivalent to root")).hasSize(1);
+        assertThat(lines(second, "tunnel")).isEmpty();
+    }
+
+    @Test
+    void aLoadBalancerWakesAContainerAndPutsItToSleep() throws Exception {
+        Fabric fabric = rig.closing(Fabric.createOrSkip());
+        fabric.server("host", 11);
+        Podman podman = new Podman(rig, fabric, "host", directory);
+        podman.image("wiki", SLEEPER);
+        podman.create("wiki", "wiki", "--label=scrimp.domains=wiki.test", "--label=scrimp.sleep-after=2s");
+        Scrimp balancer = balancerWithContainers(fabric, podman);
+        balancer.awaitLog("wiki is not running");
+        balancer.awaitLog("load balancer ready");
+
+        assertThat(fiftyRequests(fabric)).hasSize(3).allMatch(line -> line.matches("[0-9]+"));
+
+        balancer.awaitLog("wiki sleeps");
+        assertThat(podman.command("inspect", "--format", "{{.State.Running}}", "wiki"))
+                .isEqualTo("false");
+    }
+
+    private Scrimp balancerWithContainers(Fabric fabric, Podman podman, String... flags) throws Exception {
+        return rig.scrimp(Stream.concat(Stream.of("lb", "--docker"), Stream.of(flags))
+                        .toArray(String[]::new))
+                .under(fabric.on("host"))
+                .environment("STATE_DIRECTORY", directory.resolve("state").toString())
+                .environment("DOCKER_HOST", "unix://" + podman.socket())
+                .start();
+    }
+
+    /** Returns the output of {@link #FIFTY}. */
+    private List<String> fiftyRequests(Fabric fabric) throws Exception {
+        List<String> command = new ArrayList<>(fabric.on("host"));
+        command.addAll(List.of("python3", "-IS", "-c", FIFTY));
+        Scrimp clients = rig.installed("env", "coreutils", directory, Map.of(), command.toArray(String[]::new));
+        assertThat(clients.awaitExit()).as(clients::report).isZero();
+        return clients.stdout();
     }
 
     @Test
@@ -196,18 +261,15 @@ class PodmanIT {
 
         List<Duration> added = new ArrayList<>();
         for (int round = 1; round <= TestSize.of(2, 3); round++) {
-            List<String> command = new ArrayList<>(fabric.on("host"));
-            command.addAll(List.of("python3", "-IS", "-c", FIFTY));
-            Scrimp clients = rig.installed("env", "coreutils", directory, Map.of(), command.toArray(String[]::new));
-            assertThat(clients.awaitExit()).as(clients::report).isZero();
-            assertThat(clients.stdout())
+            List<String> output = fiftyRequests(fabric);
+            assertThat(output)
                     .as("all are answered by one run of the container")
                     .hasSize(3)
                     .allMatch(line -> line.matches("[0-9]+"));
             int sleeps = round;
             Waiting.until("it sleeps again", () -> lines(backend, "wiki sleeps").size() == sleeps);
             assertThat(lines(backend, "is awake after")).hasSize(round);
-            added.add(added(clients.stdout(), lines(backend, "is awake after").get(round - 1)));
+            added.add(added(output, lines(backend, "is awake after").get(round - 1)));
         }
         assertThat(podman.command("inspect", "--format", "{{.State.Running}}", "wiki"))
                 .isEqualTo("false");

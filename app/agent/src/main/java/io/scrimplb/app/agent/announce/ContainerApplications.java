@@ -9,9 +9,13 @@ import io.scrimplb.membership.TunnelMode;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The applications of the containers of Docker or Podman. Thread-safe. */
 final class ContainerApplications implements ApplicationSource {
+    private static final Logger log = LoggerFactory.getLogger(ContainerApplications.class);
+
     private final ContainerWatcher watcher;
     private volatile List<ApplicationDefinition> current = List.of();
 
@@ -26,6 +30,7 @@ final class ContainerApplications implements ApplicationSource {
 
     @Override
     public void start(Consumer<Contents> consumer) {
+        log.info("watches containers; note that the socket of Docker or Podman is equivalent to root on this machine");
         watcher.start((applications, problems) -> {
             current = applications;
             consumer.accept(new Contents(applications, problems));

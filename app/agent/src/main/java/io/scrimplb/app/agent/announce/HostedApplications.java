@@ -81,7 +81,10 @@ public final class HostedApplications {
                 directory, configured, files, config.backend().allowedUnits());
         sources.add(applicationFiles);
 
-        DockerConfig.of(config, role).ifPresent(docker -> sources.add(new ContainerApplications(docker, tunnel)));
+        // Containers come last, so that the other sources keep their names, and claim their routes first.
+        DockerConfig.of(config, role)
+                .filter(docker -> !loaded.onlyOrchestrator())
+                .ifPresent(docker -> sources.add(new ContainerApplications(docker, tunnel)));
 
         var offered = new OfferedApplications(
                 Stream.concat(Stream.of(configured), sources.stream())

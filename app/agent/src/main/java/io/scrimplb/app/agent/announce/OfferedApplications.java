@@ -1,5 +1,6 @@
 package io.scrimplb.app.agent.announce;
 
+import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.deploy.Overlay;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationTarget;
@@ -168,6 +169,7 @@ final class OfferedApplications {
     private Map<String, List<ApplicationDefinition>> read(
             List<Problem> found, List<Problem> warnings, List<ApplicationDefinition> skipped) {
         List<ApplicationDefinition> all = new ArrayList<>();
+        Map<String, String> unreadable = new HashMap<>();
         origins = new HashMap<>();
         sources.getOrDefault(Subject.APPLICATION_FILE, ApplicationSource.Contents.EMPTY).applications().stream()
                 .filter(definition -> !definition.application().isClosed())
@@ -187,7 +189,14 @@ final class OfferedApplications {
             for (ApplicationDefinition application : present.applications()) {
                 if (application.application().isClosed()) {
                     skipped.add(application);
+                    if (!name.equals(DockerConfig.NAME)) {
+                        unreadable.putIfAbsent(application.name(), name);
+                    }
                     continue;
+                }
+                if (name.equals(DockerConfig.NAME) && unreadable.containsKey(application.name())) {
+                    // A mistake in a file must not hand the name of its application to a container.
+                    origins.putIfAbsent(application.name(), unreadable.get(application.name()));
                 }
                 String first = origins.computeIfAbsent(application.name(), unused -> name);
                 if (first.equals(name)) {

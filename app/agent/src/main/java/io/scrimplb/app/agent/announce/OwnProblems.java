@@ -92,6 +92,7 @@ final class OwnProblems implements Feature, MembershipEvents {
         boolean calm = !changed
                 && sent.problems().isEmpty()
                 && !sent.engineOutage()
+                && !announcer.hasEngineOutage()
                 && !ports.isBusy(System.nanoTime())
                 && places.size() == watched
                 && sent.targets().equals(local.targets());

@@ -24,9 +24,6 @@ public record DockerConfig(boolean enabled, Optional<SocketAddress> socket, Set<
     /** The key, and the subject of the problems with containers. */
     public static final String NAME = "docker";
 
-    /** The full name of the key for {@link #trustImages}. */
-    public static final String TRUST_IMAGES_KEY = "backend-config.docker.trust-images";
-
     public DockerConfig {
         labels = Set.copyOf(labels);
     }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param interfaces the addresses of this process, each with its network
  * @param isolated whether the networks of the engine are hidden from its host, as with a rootless engine and Docker Desktop. The host may
  *     then have other networks with the same addresses
- * @param tunnels whether this backend has tunnels. Without them, a load balancer on another machine reaches only published ports
+ * @param tunnels whether this process has tunnels. Without them, a load balancer on another machine reaches only published ports
  */
 record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isolated, boolean tunnels) {
     private static final InetAddress LOOPBACK = IpLiteral.parse("127.0.0.1").orElseThrow();

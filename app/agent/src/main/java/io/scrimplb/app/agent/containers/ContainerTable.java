@@ -561,8 +561,8 @@ final class ContainerTable {
                     + "; see its log");
         }
         if (tried != null && tried.isEmpty()) {
-            return Optional.of("this backend has no route to it; publish its port (-p 127.0.0.1::" + port
-                    + (tcp ? "" : "/udp") + "), or run the backend in a container in the same network");
+            return Optional.of("Scrimp LB has no route to it; publish its port (-p 127.0.0.1::" + port
+                    + (tcp ? "" : "/udp") + "), or run Scrimp LB in a container in the same network");
         }
         return tried == null || now.isBefore(entry.since.plus(SILENT))
                 ? Optional.empty()

@@ -52,7 +52,7 @@ public final class ContainerWatcher implements AutoCloseable {
     /** Docker is compared at every so many ticks, in case an event was lost. */
     private static final int DOCKER_TICKS = 30;
 
-    /** A backend that announced nothing at first would withdraw the containers of its last run. */
+    /** A process that announced nothing at first would withdraw the containers of its last run. */
     private static final Duration FIRST_RESULT = Duration.ofSeconds(10);
 
     private static final Backoff RECONNECT = Backoff.ofMillis(100, 2_000);
@@ -117,7 +117,7 @@ public final class ContainerWatcher implements AutoCloseable {
     private int failures;
     private int ticks;
 
-    /** @param tunnels whether the load balancers can reach this backend through tunnels */
+    /** @param tunnels whether load balancers on other machines can reach this process through tunnels */
     public ContainerWatcher(DockerConfig config, Map<String, String> environment, boolean tunnels) {
         this.config = config;
         this.environment = environment;
@@ -209,8 +209,8 @@ public final class ContainerWatcher implements AutoCloseable {
                         : "), so containers stay as they were; ")
                 + (reason.toLowerCase(Locale.ROOT).contains("permission denied")
                         ? "add the user " + System.getProperty("user.name")
-                                + " to the group of that socket (in a container: --group-add), and restart the backend"
-                        : "start it, or set backend-config.docker.socket");
+                                + " to the group of that socket (in a container: --group-add), and restart Scrimp LB"
+                        : "start it, or correct DOCKER_HOST or docker.socket in the configuration");
     }
 
     private static String reason(Throwable failure) {

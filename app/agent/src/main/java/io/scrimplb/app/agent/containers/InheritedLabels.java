@@ -33,7 +33,7 @@ final class InheritedLabels {
             .negate();
 
     private static final String REMEDY =
-            "set " + DockerConfig.TRUST_IMAGES_KEY + " to true if you trust all your images";
+            "set docker.trust-images to true in the configuration if you trust all your images";
 
     private InheritedLabels() {}
 

@@ -239,7 +239,7 @@ final class ContainerWatcherTest {
 
         awaitAnnounced("hidden?", "web/web");
         assertThat(applications.get(1).application().host()).isEqualTo("127.0.0.1");
-        awaitProblem("container hidden gets no requests: this backend has no route to it; publish its port");
+        awaitProblem("container hidden gets no requests: Scrimp LB has no route to it; publish its port");
 
         engine.state("web", "stopping", "");
         awaitAnnounced("hidden?", "web?");

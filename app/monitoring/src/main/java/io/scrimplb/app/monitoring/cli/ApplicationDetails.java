@@ -107,7 +107,7 @@ final class ApplicationDetails {
 
     private List<String> endpoints() {
         TextTable table =
-                new TextTable("ENDPOINT", "MEMBER", "VERSION", " REQ/S", " ERRORS/S", " P50", " IN FLIGHT", "STATE");
+                new TextTable("ENDPOINT", "MACHINE", "VERSION", " REQ/S", " ERRORS/S", " P50", " IN FLIGHT", "STATE");
         for (Endpoint endpoint : view.applications().get(0).endpoints()) {
             String version = Objects.requireNonNullElse(endpoint.version(), "");
             table.row(

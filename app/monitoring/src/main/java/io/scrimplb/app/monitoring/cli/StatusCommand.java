@@ -30,7 +30,7 @@ public record StatusCommand(CommandContext context) {
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "status",
-                "Shows how the applications and the members do.\nApplications with trouble come first, and each problem"
+                "Shows how the applications and the machines do.\nApplications with trouble come first, and each problem"
                         + " has its cure. At a backend, shows what the backend knows.",
                 "",
                 "Example:  scrimp status",
@@ -86,17 +86,18 @@ public record StatusCommand(CommandContext context) {
             (fleet.backend() ? offered(fleet) : applications(fleet)).forEach(out::println);
         }
         out.println();
-        TextTable members = new TextTable("MEMBER", "ROLE", "ADDRESS", "STATE");
-        for (MemberEntry member : first(fleet.members())) {
+        TextTable members = new TextTable("MACHINE", "ROLE", "ADDRESS", "STATE");
+        for (MemberEntry member : first(fleet.machines())) {
             boolean silent = fleet.unanswered().contains(member.name());
             members.row(
                     member.name(),
-                    StatusSummary.name(member.role()),
+                    StatusSummary.name(member.role())
+                            + (fleet.backendBeside(member).isPresent() ? ", backend" : ""),
                     member.address(),
                     silent ? "does not answer" : member.state());
         }
         members.lines(Integer.MAX_VALUE).forEach(out::println);
-        more(fleet.members(), out);
+        more(fleet.machines(), out);
         List<String> versions = fleet.applications().stream()
                 .flatMap(application -> StatusSummary.versions(application).stream()
                         .map(text -> "- " + application.name() + " " + text))

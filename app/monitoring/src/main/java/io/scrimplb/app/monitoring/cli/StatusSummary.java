@@ -85,7 +85,7 @@ final class StatusSummary {
         return trouble(fleet)
                 .orElseGet(() -> "No known problem: "
                         + count(fleet.applications().size(), "application")
-                        + (fleet.members().stream().anyMatch(member -> member.role() == Role.BACKEND)
+                        + (fleet.machines().stream().anyMatch(member -> member.role() == Role.BACKEND)
                                 ? " on " + count(fleet, Role.BACKEND)
                                 : "")
                         + ", served by " + count(fleet, Role.LOAD_BALANCER));

@@ -6,9 +6,12 @@ import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Condition;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
+import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
+import io.scrimplb.membership.Role;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,6 +57,38 @@ record StatusView(
                 list(all.path("members"), entry -> ProcessApi.bind(entry, MemberEntry.class)),
                 list(all.path("problems"), entry -> ProcessApi.bind(entry, ProblemEntry.class)),
                 list(all.path("unanswered"), JsonNode::asText));
+    }
+
+    /**
+     * Returns the backend that shares its machine with a load balancer, so that both are shown as one. Empty unless that machine has
+     * exactly these two processes and the backend works normally.
+     */
+    Optional<MemberEntry> backendBeside(MemberEntry loadBalancer) {
+        List<MemberEntry> others = members.stream()
+                .filter(other -> !other.equals(loadBalancer) && other.host().equals(loadBalancer.host()))
+                .toList();
+        if (backend || loadBalancer.role() != Role.LOAD_BALANCER || others.size() != 1) {
+            return Optional.empty();
+        }
+        // Two machines may have the same name.
+        return Optional.of(others.get(0))
+                .filter(other -> other.role() == Role.BACKEND
+                        && other.state().equals(MemberStatus.Condition.CONFIRMED.label())
+                        && (ipAddress(other).equals(ipAddress(loadBalancer))
+                                || ipAddress(other).equals("127.0.0.1")));
+    }
+
+    private static String ipAddress(MemberEntry member) {
+        return member.address().replaceFirst(":[0-9]+$", "");
+    }
+
+    /** Returns the members without the backends that are {@linkplain #backendBeside shown with a load balancer}. */
+    List<MemberEntry> machines() {
+        List<MemberEntry> machines = new ArrayList<>(members);
+        members.stream()
+                .filter(member -> member.role() == Role.LOAD_BALANCER)
+                .forEach(loadBalancer -> backendBeside(loadBalancer).ifPresent(machines::remove));
+        return machines;
     }
 
     /** Returns the problems of an application, the worst first. */

@@ -1,6 +1,6 @@
 // Where requests go: from the load balancers to the machines and their applications. It shows the ways, also while nobody uses them.
 import { count, plural } from './format.js';
-import { machineMark } from './machines.js';
+import { byMachine, machineMark } from './machines.js';
 import { applicationLink, Card, html, Mark, pace, Pending, Shared, useContext, useResource } from './ui.js';
 
 const MOST = 8; // machines
@@ -37,7 +37,8 @@ function markAt(application, accepts) {
 }
 
 export function FlowCard() {
-  const { site } = useContext(Shared), resource = useResource('machines', 8 * pace(site), site.changed), machines = resource.data?.machines;
+  const { site } = useContext(Shared), resource = useResource('machines', 8 * pace(site), site.changed);
+  const machines = resource.data && byMachine(resource.data.machines);
   if (!machines) return html`<${Card} id="flow" title="Where requests go"><${Pending} of=${resource} /><//>`;
   const { applications } = site, isBalancer = machine => machine.role !== 'backend';
   // The rates of a part of the applications would mislead.

@@ -13,6 +13,30 @@ const isOut = ({ service }) => service === 'draining' || service === 'disabled';
 
 export const machineMark = machine => isOut(machine) ? 'paused' : { up: 'ok', away: 'error' }[machine.state] ?? 'warning';
 
+const ipAddress = ({ address }) => address?.replace(/(?<=^[\d.]+|]):\d+$/, '');
+
+/** The backend on the machine of a load balancer, if that machine has only these two processes and the backend works normally. */
+function backendBeside(balancer, all) {
+  const [other, ...more] = all.filter(one => one !== balancer && one.host === balancer.host);
+  // Two machines may have the same name.
+  return balancer.role !== 'backend' && !more.length && other?.role === 'backend' && other.state === 'up' && !other.tenant
+    && [ipAddress(balancer), '127.0.0.1'].includes(ipAddress(other)) ? other : null;
+}
+
+/** The API lists processes. This merges a load balancer and the backend on its machine into one entry. */
+export function byMachine(all) {
+  const merged = all.map(one => backendBeside(one, all));
+  return all.map((one, index) => {
+    const backend = merged[index], sum = key => (one[key] ?? 0) + (backend[key] ?? 0);
+    return backend ? {
+      ...one,
+      applications: [...new Set([...one.applications ?? [], ...backend.applications ?? []])],
+      'application-count': sum('application-count'),
+      'in-flight': sum('in-flight'),
+    } : one;
+  }).filter(one => !merged.includes(one));
+}
+
 function stateText(machine) {
   if (machine.state === 'away') return machine['last-seen'] ? `away, last seen ${ago(machine['last-seen'])}` : 'away';
   if (isOut(machine)) return `out of service, ${machine['in-flight'] ? 'still busy' : 'safe to stop'}`;
@@ -91,9 +115,9 @@ export function MachinesPage({ route }) {
     <${Page} title="Machines" tools=${canChange && !adding && html`<a class="button main" href="#/machines/add">Add a machine</a>`}>
       ${machines && adding && html`<${AddMachine} machines=${machines} />`}
       <section class="card" id="machines" aria-label="All machines">
-        ${machines ? html`<${Table} rows=${machines} rowKey=${one => `${one.name} ${one.id} ${one.member}`} none="No machine is known." columns=${[
+        ${machines ? html`<${Table} rows=${byMachine(machines)} rowKey=${one => `${one.name} ${one.id} ${one.member}`} none="No machine is known." columns=${[
     ['Machine', one => named(machineMark(one), one.name, html`<small>${one.role === 'backend' ? 'Backend' : 'Load balancer'}, ${stateText(one)}</small>`)],
-    ['Connection', one => one.state !== 'away' && lines(PATHS[one.path], one.address?.replace(/(?<=^[\d.]+|]):\d+$/, ''))],
+    ['Connection', one => one.state !== 'away' && lines(PATHS[one.path], ipAddress(one))],
     ['Applications', applicationsOf],
     ['Load', one => (one.cpu ?? one.memory) != null && html`<div>${meter('CPU', one.cpu)}${meter('Memory', one.memory)}</div>`],
     ['Version', one => one.version],

@@ -61,6 +61,23 @@ class StatusSummaryTest {
     }
 
     @Test
+    void aBackendOnTheMachineOfALoadBalancerIsShownWithItWhileItWorks() {
+        MemberEntry balancer = new MemberEntry("a", "vps-a", "vps", Role.LOAD_BALANCER, "10.0.0.1:9999", "present");
+        MemberEntry beside = new MemberEntry("b", "vps-b", "vps", Role.BACKEND, "10.0.0.1:10000", "confirmed");
+        MemberEntry away = new MemberEntry("b", "vps-b", "vps", Role.BACKEND, "10.0.0.1:10000", "away");
+        MemberEntry namesake = new MemberEntry("b", "vps-b", "vps", Role.BACKEND, "10.0.0.2:10000", "confirmed");
+
+        assertThat(viewOf(beside, balancer).machines()).containsExactly(balancer);
+        assertThat(StatusSummary.sentence(viewOf(beside, balancer))).doesNotContain("backend");
+        assertThat(viewOf(away, balancer).machines()).containsExactly(away, balancer);
+        assertThat(viewOf(namesake, balancer).machines()).containsExactly(namesake, balancer);
+    }
+
+    private static StatusView viewOf(MemberEntry... members) {
+        return new StatusView(false, List.of(app("blog", 100, "")), List.of(members), List.of(), List.of());
+    }
+
+    @Test
     void aMaintenanceIsNamedAndIsNoFailure() {
         ApplicationEntry shop = app("shop", figures(10, 10), Map.of("maintenance", 10.0), "");
 

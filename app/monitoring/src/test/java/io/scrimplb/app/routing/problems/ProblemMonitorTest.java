@@ -109,6 +109,30 @@ final class ProblemMonitorTest {
     }
 
     @Test
+    void aProblemThatBothProcessesOfAMachineHaveIsListedOnce() {
+        members.add(new MemberStatus(
+                "lb",
+                "web1-lb",
+                "web1",
+                Role.LOAD_BALANCER,
+                "192.168.1.10:9999",
+                MemberStatus.Condition.PRESENT,
+                true,
+                Claims.UNLIMITED));
+        listed.add(new Problem(Subject.APPLICATION_FILE, "blog.yaml is broken"));
+
+        report(
+                join("a", Claims.UNLIMITED, "192.168.1.10"),
+                new Entry(Subject.APPLICATION_FILE, "", "", true, "blog.yaml is broken"),
+                new Entry(Subject.APPLICATION_FILE, "", "", true, "wiki.yaml is broken"));
+
+        assertThat(sentences())
+                .hasSize(2)
+                .filteredOn(line -> line.contains("blog.yaml"))
+                .hasSize(1);
+    }
+
+    @Test
     void eachApplicationHasItsOwnCause() {
         Member web = join("a", Claims.UNLIMITED, "192.168.1.10");
         offer("blog", "a", 1, Map.of());

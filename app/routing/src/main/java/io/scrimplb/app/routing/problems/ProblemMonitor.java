@@ -15,6 +15,7 @@ import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.traffic.HighErrorRate;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.seed.Seed;
@@ -158,7 +159,7 @@ public final class ProblemMonitor {
             all.replaceAll(one -> one.state().equals(Problem.SELF_SIGNED) ? one.warning() : one);
         }
         Quota quota = new Quota();
-        ofMembers(state.members(), findings, quota);
+        ofMembers(state, machine, findings, quota);
         ofApplications(state, judged, endpoints, byApplication, now, quota);
         all.addAll(quota.problems());
         all.removeIf(problem -> isWanted(problem, state.shared(), now));
@@ -218,8 +219,8 @@ public final class ProblemMonitor {
                         EndpointProblems.cause(silence, port.place().addresses().get(0), false));
     }
 
-    private static void ofMembers(List<MemberStatus> members, EndpointFindings findings, Quota to) {
-        for (MemberStatus member : members) {
+    private static void ofMembers(State state, String ownMachine, EndpointFindings findings, Quota to) {
+        for (MemberStatus member : state.members()) {
             Claims claims = member.claims();
             String tenant = claims == null ? "" : claims.tenant();
             boolean backend = member.role() == Role.BACKEND;
@@ -233,7 +234,9 @@ public final class ProblemMonitor {
                                 .called(Problem.AWAY, name + " does not answer"));
             }
             if (backend) {
-                findings.rest(member)
+                boolean here = tenant.isEmpty() && member.host().equals(ownMachine);
+                findings.rest(member).stream()
+                        .filter(entry -> !here || !isAmong(entry, state.listed()))
                         .forEach(entry -> to.add(
                                 tenant,
                                 findings.placeFile(
@@ -242,6 +245,14 @@ public final class ProblemMonitor {
                                         ReportedProblems.ofMachine(member, entry))));
             }
         }
+    }
+
+    /** Whether this load balancer has found the same problem as a backend on its machine. */
+    private static boolean isAmong(MemberProblems.Entry entry, List<Problem> own) {
+        Subject subject = new Subject(entry.kind(), entry.name());
+        return own.stream()
+                .anyMatch(problem ->
+                        problem.subject().equals(subject) && problem.message().equals(entry.message()));
     }
 
     private void ofApplications(

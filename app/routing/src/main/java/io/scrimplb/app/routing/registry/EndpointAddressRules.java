@@ -10,6 +10,7 @@ import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.TunnelAddress;
+import io.scrimplb.seed.address.PrivateAddresses;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -99,7 +100,7 @@ final class EndpointAddressRules {
         forbidden.addAll(more);
     }
 
-    /** Takes the ports of this load balancer's own directories and sockets, which no token may announce. @return whether they changed */
+    /** Takes the ports of this load balancer's own directories and sockets, which no token and no container may announce. @return whether they changed */
     boolean ownPortsChanged(Set<Integer> ports) {
         boolean changed = !ports.equals(ownPorts);
         ownPorts = Set.copyOf(ports);
@@ -218,7 +219,13 @@ final class EndpointAddressRules {
                             : ""));
         }
         boolean named = !limited || facts.claims().allowsAddress(host);
-        boolean proven = host.equals(seen) || (onThisHost && reachesThisHost(host));
+        // An operator's backend on this host reaches the same private addresses as this process, such as those of
+        // containers.
+        boolean sameNetworks = onThisHost
+                && facts.claims().isOperator()
+                && application.host() != null
+                && PrivateAddresses.isPrivate(host);
+        boolean proven = host.equals(seen) || (onThisHost && reachesThisHost(host)) || sameNetworks;
         if (!named && !proven) {
             return Verdict.refused("is " + shown + ", but it connects from "
                     + (seen == null ? "an address that is not known yet" : seen.getHostAddress())
@@ -232,7 +239,9 @@ final class EndpointAddressRules {
         InetSocketAddress endpoint = new InetSocketAddress(host, port);
         if (application.protocol().usesTcp()
                 && (forbidden.stream().anyMatch(bound -> isBoundAt(bound, endpoint))
-                        || (limited && ownPorts.contains(port) && reachesThisHost(host)))) {
+                        || ((limited || application.isContainer())
+                                && ownPorts.contains(port)
+                                && reachesThisHost(host)))) {
             return Verdict.refused(
                     "is " + shown + " and its port " + port
                             + ", where this load balancer's admin address or cluster port is, or one of its directories or sockets");

@@ -1,10 +1,12 @@
 package io.scrimplb.app.routing.tunnel;
 
+import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.tunnel.TunnelHub;
@@ -14,6 +16,7 @@ import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -48,6 +51,10 @@ final class TunnelledBackend {
 
     boolean probing;
     private Optional<InetAddress> direct = Optional.empty();
+
+    /** The networks of containers that this load balancer shares with the backend. Empty unless both are on one machine. */
+    private Set<AddressRange> sharedNetworks = Set.of();
+
     private Announcement announcement;
     private MemberFacts facts;
 
@@ -57,14 +64,47 @@ final class TunnelledBackend {
         this.facts = facts;
     }
 
-    void announced(Announcement next, MemberFacts nextFacts) {
-
+    /** @param ownMachine the host name of this load balancer */
+    void announced(Announcement next, MemberFacts nextFacts, String ownMachine) {
         announcement = next;
         facts = nextFacts;
         direct = findDirectAddress();
+        sharedNetworks = isOperatorOnThisHost() && member.name().equals(ownMachine) ? findSharedNetworks() : Set.of();
         Set<Ways> candidates = new LinkedHashSet<>();
         next.applications().forEach(one -> ways(one).ifPresent(candidates::add));
         path.endpoints(candidates);
+    }
+
+    /** The direct address is loopback only if both the connection and the address of the backend are those of this host. */
+    private boolean isOperatorOnThisHost() {
+        return facts.claims().isOperator()
+                && direct.filter(InetAddress::isLoopbackAddress).isPresent();
+    }
+
+    /** A backend in a network namespace of its own has networks in which this process has no address. */
+    private Set<AddressRange> findSharedNetworks() {
+        Set<AddressRange> networks = new HashSet<>();
+        for (Application application : announcement.applications()) {
+            NamedEndpoint endpoint = application.endpoint();
+            if (endpoint != null && endpoint.network() != null) {
+                networks.add(endpoint.network());
+            }
+        }
+        if (!networks.isEmpty()) {
+            List<InetAddress> own = HostAddresses.all();
+            networks.removeIf(network -> own.stream().noneMatch(network::contains));
+        }
+        return networks;
+    }
+
+    /** Such a container needs no probe, because the backend has reached it from this machine. So it never uses the tunnel. */
+    private boolean isInSharedNetwork(Application application) {
+        NamedEndpoint endpoint = application.endpoint();
+        return endpoint != null && endpoint.network() != null && sharedNetworks.contains(endpoint.network());
+    }
+
+    private boolean isAnyDirect() {
+        return path.isAnyDirect() || !sharedNetworks.isEmpty();
     }
 
     boolean hasToken() {
@@ -77,19 +117,19 @@ final class TunnelledBackend {
 
     /** Whether no endpoint needs the tunnel. */
     boolean isDirect() {
-        return path.isAnyDirect()
-                && announcement.applications().stream().allMatch(one -> !one.hasPort() || isDirect(one));
+        return isAnyDirect() && announcement.applications().stream().allMatch(one -> !one.hasPort() || isDirect(one));
     }
 
     private boolean isDirect(Application application) {
-        return ways(application).filter(path::isDirect).isPresent();
+        return isInSharedNetwork(application)
+                || ways(application).filter(path::isDirect).isPresent();
     }
 
-    /** Empty if only the tunnel may lead to it. So it is for UDP, where no probe can show that the direct way works. */
+    /** Empty if there is no choice. UDP has none, because no probe can show that the direct way works. */
     private Optional<Ways> ways(Application application) {
         String own = application.host();
         return direct.filter(backend ->
-                        application.hasPort() && application.protocol().usesTcp())
+                        application.hasPort() && application.protocol().usesTcp() && !isInSharedNetwork(application))
                 .flatMap(backend ->
                         own == null ? direct : IpLiteral.parse(own).filter(host -> meansTheSame(host, backend)))
                 .map(host -> new Ways(
@@ -99,14 +139,11 @@ final class TunnelledBackend {
 
     /**
      * Whether an endpoint's own address surely leads to the same host from here as from the backend. On another machine, 172.17.0.2 is
-     * another container. A token gains no address that it could not have without one of its own.
+     * another container. A tenant gains no address that it could not have without one of its own.
      */
     private boolean meansTheSame(InetAddress host, InetAddress backend) {
         return host.equals(backend)
-                || (backend.isLoopbackAddress()
-                        && !hasToken()
-                        && PrivateAddresses.isPrivate(host)
-                        && !host.isLinkLocalAddress());
+                || (isOperatorOnThisHost() && PrivateAddresses.isPrivate(host) && !host.isLinkLocalAddress());
     }
 
     /** Where {@code auto} may try to reach it. Never a public address, because requests would travel there in clear text. */
@@ -164,7 +201,7 @@ final class TunnelledBackend {
                 .orElseGet(() -> announcement.applications().stream()
                         .filter(Application::isClosed)
                         .toList());
-        if (path.isAnyDirect()) {
+        if (isAnyDirect()) {
             // It keeps its mode, which shows that only this load balancer has proved the address.
             next.announced(
                     member,

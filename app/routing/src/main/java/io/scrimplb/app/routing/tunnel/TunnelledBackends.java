@@ -63,6 +63,7 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
     private final Map<String, TunnelledBackend> backends = new HashMap<>();
 
     private List<Member> members = List.of();
+    private String ownMachine = "";
     private Set<InetAddress> otherLoadBalancers = Set.of();
     private final Worker worker = Worker.named("tunnels");
     private boolean ticking;
@@ -86,6 +87,7 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
     @Override
     public synchronized void viewChanged(ClusterView view) {
         members = view.members();
+        ownMachine = view.self().name();
         otherLoadBalancers = members.stream()
                 .filter(member -> member.role() == Role.LOAD_BALANCER && !member.equals(view.self()))
                 .map(member -> member.address().getAddress())
@@ -125,7 +127,7 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
         }
         TunnelledBackend backend =
                 backends.computeIfAbsent(member.id(), id -> new TunnelledBackend(member, announcement, facts));
-        backend.announced(announcement, facts);
+        backend.announced(announcement, facts, ownMachine);
         Set<String> present = present();
         backend.address = addresses.of(member, facts.claims(), present);
         backend.address.ifPresent(address -> hub.bind(TunnelPort.holder(member), address));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.PortRange;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -61,6 +62,24 @@ class RegistryEndpointAddressTest {
         cluster.joinBackends("web");
         cluster.announceAt("web", advertised, http("blog"));
         assertRefused(reason);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "127.0.0.1, *, 172.17.0.2, true",
+        "127.0.0.1, *, 203.0.113.7, false",
+        "127.0.0.1, *.test, 172.17.0.2, false",
+        "10.0.0.2, *, 172.17.0.2, false"
+    })
+    void ofInvitedBackendsOnlyAnOperatorOnThisHostMayNameTheAddressOfAContainer(
+            String seen, String domains, String container, boolean accepted) {
+        cluster.backendAt("web", seen);
+        Claims invited = new Claims(List.of(domains), TOKEN.ports());
+
+        cluster.announceAt(
+                "web", invited, null, http("shop", "shop.test").at(80, NamedEndpoint.of("shop-1", container)));
+
+        assertThat(cluster.upstreamAt("shop.test").endpoints()).hasSize(accepted ? 1 : 0);
     }
 
     @Test

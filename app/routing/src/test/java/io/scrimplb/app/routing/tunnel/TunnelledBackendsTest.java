@@ -4,6 +4,7 @@ import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.routing.registry.TestCluster;
+import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
@@ -38,7 +39,7 @@ final class TunnelledBackendsTest {
     private static final String HOME = "192.168.1.10";
     private static final MemberFacts BEHIND_NAT = new MemberFacts(SHOP, IpLiteral.parse("203.0.113.9"));
     private static final Member SELF =
-            new Member("lb", "lb", Role.LOAD_BALANCER, new InetSocketAddress("203.0.113.1", 9999));
+            new Member("self", "lb", Role.LOAD_BALANCER, new InetSocketAddress("203.0.113.1", 9999));
 
     private record Told(Announcement announcement, MemberFacts facts) {}
 
@@ -169,7 +170,7 @@ final class TunnelledBackendsTest {
     private static TunnelledBackend backend(Announcement announcement, String seen) {
         MemberFacts facts = new MemberFacts(SHOP, IpLiteral.parse(seen));
         TunnelledBackend pi = new TunnelledBackend(backend("pi"), announcement, facts);
-        pi.announced(announcement, facts);
+        pi.announced(announcement, facts, SELF.name());
         return pi;
     }
 
@@ -247,6 +248,37 @@ final class TunnelledBackendsTest {
         assertThat(last().announcement().applications()).containsExactly(both.get(1));
     }
 
+    /** The loopback network stands for a bridge, because it is the only network in which every machine has an address. */
+    @ParameterizedTest
+    @CsvSource({
+        "lb, 127.0.0.1, false, 127.0.0.2, true",
+        // A tenant.
+        "lb, 127.0.0.1, true, 127.0.0.2, false",
+        // In a container, or on another machine of the same name.
+        "lb, 192.168.1.10, false, 127.0.0.2, false",
+        // On another machine, through a relay on this one.
+        "pi, 127.0.0.1, false, 127.0.0.2, false",
+        // In a network namespace, through a relay.
+        "lb, 127.0.0.1, false, 198.51.100.2, false"
+    })
+    void theContainersOfAnOperatorOnThisMachineNeverUseTheTunnel(
+            String machine, String seen, boolean tenant, String host, boolean direct) {
+        NamedEndpoint container = NamedEndpoint.of("web", null).at(host, new AddressRange(ip(host), 24));
+        List<Application> applications = List.of(
+                http("shop", "shop.test").at(80, container),
+                TestCluster.udp("game", 8500).at(8501, container));
+
+        tunnels.announced(
+                join(machine),
+                new Announcement(1, seen, applications, false, TunnelMode.AUTO),
+                new MemberFacts(tenant ? SHOP : Claims.UNLIMITED, IpLiteral.parse(seen)));
+
+        assertThat(last().announcement().applications())
+                .hasSize(2)
+                .allMatch(one ->
+                        direct ? host.equals(one.host()) : TunnelAddress.is(ip(Objects.requireNonNull(one.host()))));
+    }
+
     @ParameterizedTest
     @CsvSource({
         "127.0.0.1, false, 172.17.0.2, true",
@@ -263,7 +295,7 @@ final class TunnelledBackendsTest {
         MemberFacts facts = new MemberFacts(token ? SHOP : Claims.UNLIMITED, IpLiteral.parse(backend));
         TunnelledBackend pi = new TunnelledBackend(backend("pi"), announcement, facts);
 
-        pi.announced(announcement, facts);
+        pi.announced(announcement, facts, SELF.name());
 
         assertThat(pi.path.due(any -> false, 0)).hasSize(probed ? 1 : 0);
     }

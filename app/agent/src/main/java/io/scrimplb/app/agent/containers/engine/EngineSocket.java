@@ -35,7 +35,7 @@ public final class EngineSocket {
                 }
             } catch (BadValueException bad) {
                 throw new IOException(
-                        variable + " " + bad.reason() + "; correct it, or set backend-config.docker.socket", bad);
+                        variable + " " + bad.reason() + "; correct it, or set docker.socket in the configuration", bad);
             }
         }
         List<Path> usual = usual(environment);

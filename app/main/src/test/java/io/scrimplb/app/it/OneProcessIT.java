@@ -1,0 +1,168 @@
+package io.scrimplb.app.it;
+
+import static io.scrimplb.app.agent.containers.ScriptedEngine.container;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.agent.containers.ScriptedEngine;
+import io.scrimplb.testing.Part;
+import io.scrimplb.testing.RefusingAddress;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A load balancer that watches a scripted container engine itself. */
+class OneProcessIT {
+    @RegisterExtension
+    final Rig rig = new Rig();
+
+    @TempDir
+    Path directory;
+
+    private Site site;
+    private ScriptedEngine engine;
+    private Path apps;
+    private int listenPort;
+    private int port;
+
+    @BeforeEach
+    void startEngine() throws IOException {
+        site = new Site(rig, directory);
+        apps = Files.createDirectory(directory.resolve("apps.d"));
+        listenPort = Ports.listen();
+        port = RefusingAddress.portForLater();
+        for (String host : List.of("127.0.0.1", "127.0.0.2")) {
+            rig.closing(TestEndpoint.at(
+                    new InetSocketAddress(host, port), (request, in, out) -> TestEndpoint.reply(out, host)));
+        }
+        engine = rig.closing(new ScriptedEngine(directory));
+        engine.listen();
+    }
+
+    @Test
+    void aContainerIsServedDirectlyFromTheFirstRequestAndTheEngineIsOnlyRead() throws Exception {
+        engine.run(labelled("web", "web.test"));
+
+        Site.Balancer balancer = balancer("load-balancer-config");
+        balancer.process().awaitLog("load balancer ready");
+
+        assertThat(get("web.test")).isEqualTo("127.0.0.2");
+        assertThat(balancer.admin().endpoints("web")).containsExactly("127.0.0.2:" + port);
+        assertThat(engine.requests()).allMatch(request -> request.startsWith("GET "));
+    }
+
+    @Test
+    @Tag(Part.SCENARIOS)
+    void theKeyOfABackendGivesALoadBalancerNoAccessToTheEngine() throws Exception {
+        balancer("backend-config").process().awaitLog("load balancer ready");
+
+        assertThat(engine.requests()).isEmpty();
+    }
+
+    @Test
+    @Tag(Part.SCENARIOS)
+    void anotherLoadBalancerReachesTheContainersThroughATunnel() throws Exception {
+        engine.run(labelled("web", "web.test"));
+        Site.Balancer first = balancer("load-balancer-config", "on");
+        Site.Balancer second = site.balancer(config -> config.put("cluster-secret", ContainersIT.SECRET)
+                .putObject("load-balancer-config")
+                .put("state-dir", directory.resolve("second").toString()));
+
+        Waiting.until(
+                "it knows the container", () -> !second.admin().endpoints("web").isEmpty());
+        assertThat(second.admin().endpoints("web")).singleElement().asString().startsWith("[100:");
+        assertThat(first.admin().endpoints("web")).containsExactly("127.0.0.2:" + port);
+    }
+
+    @Test
+    @Tag(Part.SCENARIOS)
+    void labelsTakeNoNameAndNoRouteFromAFile() throws Exception {
+        writeApplication("zoo", "port: " + port);
+        writeApplication("broken", "port: " + port + ", filtres: []");
+        engine.run(labelled("aaa", "zoo.test"));
+        engine.run(labelled("zoo", "other.test"));
+        engine.run(labelled("versioned", "zoo.test", "scrimp.name=zoo-9.0.0"));
+        engine.run(labelled("broken", "broken.test"));
+
+        Site.Balancer balancer = balancer("load-balancer-config");
+        balancer.process().awaitLog("load balancer ready");
+
+        assertThat(get("zoo.test")).isEqualTo("127.0.0.1");
+        assertThat(balancer.admin().endpoints("zoo")).containsExactly("127.0.0.1:" + port);
+        assertThat(List.of(get("other.test"), get("broken.test"))).doesNotContain("127.0.0.2");
+    }
+
+    @Test
+    @Tag(Part.SCENARIOS)
+    void aContainerInTheNetworkOfTheHostCannotNameThePortsOfTheLoadBalancer() throws Exception {
+        Path files = Files.createDirectory(directory.resolve("files"));
+        Files.writeString(files.resolve("index.html"), "private");
+        writeApplication("files", "files: " + files);
+        Site.Balancer balancer = balancer("load-balancer-config");
+        Waiting.until(
+                "the files are served",
+                () -> !balancer.admin().endpoints("files").isEmpty());
+        String ofFiles = balancer.admin().endpoints("files").get(0).replaceFirst(".*:", "");
+
+        engine.run(inHostNetwork("admin", balancer.admin().port()));
+        engine.run(inHostNetwork("thief", Integer.parseInt(ofFiles)));
+        engine.run(inHostNetwork("honest", port));
+
+        Waiting.until("both are refused", () -> {
+            String problems = balancer.admin().status().path("problems").toString();
+            return problems.contains("admin address") && problems.contains("thief is skipped");
+        });
+        Waiting.until("an ordinary port is served", () -> get("honest.test").equals("127.0.0.1"));
+        assertThat(balancer.admin().endpoints("admin")).isEmpty();
+        assertThat(get("thief.test")).doesNotContain("private");
+        assertThat(get("files.test")).isEqualTo("private");
+    }
+
+    private Site.Balancer balancer(String sectionWithDocker) throws IOException {
+        return balancer(sectionWithDocker, "auto");
+    }
+
+    private Site.Balancer balancer(String sectionWithDocker, String tunnel) throws IOException {
+        return site.balancer(config -> {
+            config.put("cluster-secret", ContainersIT.SECRET);
+            config.putObject("load-balancer-config")
+                    .put("state-dir", directory.resolve("state").toString());
+            config.putObject("backend-config")
+                    .put("tunnel", tunnel)
+                    .put("application-config-dir", apps.toString())
+                    .putArray("allowed-dirs")
+                    .add(directory.toString());
+            config.withObject("/" + sectionWithDocker + "/docker").put("socket", "unix:" + engine.socket());
+        });
+    }
+
+    private void writeApplication(String name, String keys) throws IOException {
+        Files.writeString(
+                apps.resolve(name + ".scrimp.yaml"),
+                "{name: " + name + ", domains: " + name + ".test, listen-port: " + listenPort + ", " + keys + "}");
+    }
+
+    private ObjectNode labelled(String name, String domain, String... labels) {
+        ObjectNode container = container(name, "127.0.0.2", port, labels);
+        container.withObject("/Config/Labels").put("scrimp.domains", domain).put("scrimp.listen-port", "" + listenPort);
+        return container;
+    }
+
+    private ObjectNode inHostNetwork(String name, int hostPort) {
+        ObjectNode container = labelled(name, name + ".test", "scrimp.port=" + hostPort);
+        container.putObject("HostConfig").put("NetworkMode", "host");
+        container.remove("NetworkSettings");
+        return container;
+    }
+
+    private String get(String domain) throws IOException {
+        return HttpClientConnection.get(listenPort, domain, "/").body();
+    }
+}
