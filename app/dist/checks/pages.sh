@@ -50,7 +50,7 @@ check_sites() {
     || fail "after $1: $sites"
 }
 
-exceptions() { grep -Ev '^(#|$)' "$checks/pages.txt" | sed 's/  *| */|/g'; }
+exceptions() { grep -Ev '^(#|$)' "$checks/pages.txt" | sed 's/ *| */|/g'; }
 
 # find_exception PAGE BLOCK: sets $treatment and $reason, which are empty for an ordinary block.
 find_exception() {
