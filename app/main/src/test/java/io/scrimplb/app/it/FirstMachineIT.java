@@ -113,6 +113,7 @@ class FirstMachineIT {
         machine.startBalancer();
         Waiting.until("the added application is back", () -> get("/wiki").equals("wiki"));
         machine.awaitLine("status", "wiki .*");
+        assertThat(machine.run("status")).doesNotContainPattern("(?i)member|cluster|announce|offer|tunnel");
 
         wiki.close();
         machine.awaitLine("doctor", "FAULT.*wiki.*");

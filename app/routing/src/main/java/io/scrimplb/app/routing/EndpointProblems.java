@@ -59,7 +59,7 @@ public final class EndpointProblems {
                 + " be read. Until then, set reuse-connections: false for it";
         return new Problem(Subject.application(application), message)
                 .warning()
-                .called("surplus " + endpoint.shown(), application + " sends more than its responses announce");
+                .called("surplus " + endpoint.shown(), application + " sends more than its responses declare");
     }
 
     /** A later cause says more than an earlier one. */

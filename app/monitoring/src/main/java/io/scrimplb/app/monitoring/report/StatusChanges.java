@@ -119,7 +119,7 @@ final class StatusChanges {
                 events.add(ClusterEvent.info(
                         "application-appeared",
                         object,
-                        "is offered by "
+                        "has appeared on "
                                 + application.endpoints().stream()
                                         .map(EndpointStatus::member)
                                         .distinct()
@@ -143,7 +143,7 @@ final class StatusChanges {
         }
         known.keySet()
                 .forEach(name -> events.add(ClusterEvent.info(
-                        "application-gone", Subject.application(name).toString(), "is not offered any more")));
+                        "application-gone", Subject.application(name).toString(), "is gone")));
     }
 
     private void versions(String object, ApplicationStatus was, ApplicationStatus application) {

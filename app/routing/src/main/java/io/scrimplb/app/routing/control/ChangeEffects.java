@@ -141,7 +141,7 @@ public final class ChangeEffects {
             if (!weight.equals(oldWeight)) {
                 changes.add(object
                         + weight.map(chosen -> " gets the weight " + chosen + " instead of " + endpoint.weight())
-                                .orElse(" gets the weight that its backend announces"));
+                                .orElse(" gets the weight of its own definition"));
             }
         }
         if (lost && left == 0) {

@@ -152,10 +152,10 @@ final class ApplicationProblems {
                     + " was revoked: offer it on another machine; otherwise this ends within ten minutes";
         }
         if (machine.isEmpty()) {
-            return "nobody offers an endpoint for it: unless another problem says why, start its container or its backend, or announce it again";
+            return "it has no endpoint: unless another problem says why, start its container or its backend, or renew its lease";
         }
         return machines.present().contains(machine)
-                ? machine + " offers no endpoint for it: start its container if it has one, unless another problem of "
+                ? machine + " has no endpoint for it: start its container if it has one, unless another problem of "
                         + machine + " says why; if that machine no longer has it, this ends within ten minutes"
                 : "its machine " + machine
                         + " is away: check that it runs, and start Scrimp there; if it is gone for good, "
