@@ -224,19 +224,20 @@ check_upgrade() {
 check_former_flags() {
   local output application
   application=$(cat "$(config apps.d/hello.scrimp.json)")
-  echo 'ARGUMENTS=--app=hello=9 --app=former=8081@8701' >"$(config arguments.lb)"
+  echo 'ARGUMENTS=--app=hello=9 --app=former=8081@8701 --app=elsewhere=/usr/share/doc/scrimplb@8704' >"$(config arguments.lb)"
   echo 'ARGUMENTS=--app=hello=9@8703 --app=behind=8081@8702 --docker=traefik' >"$(config arguments.backend)"
   start_load internet "$site/"
   output=$(on server apt-get install -y --reinstall /home/admin/newer.deb 2>&1) || fail "the upgrade: $output"
   await "the former flag of the load balancer" prints Hello get "$site:8701/"
   await "the former flag of the backend" prints Hello get "$site:8702/"
+  await "the former flag for a directory outside allowed-dirs" get "$site:8704/README.md"
   end_load "an upgrade that converts flags"
   same "files in /etc/scrimplb" "apps.d apps.d/former.yaml apps.d/hello.scrimp.json scrimp.json" \
     "$(on server find /etc/scrimplb -mindepth 1 -printf '%P\n' | sort | xargs)"
   same "the file that had taken the place of a flag" "$application" "$(cat "$(config apps.d/hello.scrimp.json)")"
   same "the port of the flag that it had replaced" "" "$(on server ss -Hltn 'sport = 8703')"
   has "the converted setting" "backend-config.docker.labels = [traefik]" "$(on server scrimp config show)"
-  quietly on server sh -c 'scrimp remove former && scrimp remove behind && scrimp backend --no-docker'
+  quietly on server sh -c 'scrimp remove former && scrimp remove elsewhere && scrimp remove behind && scrimp backend --no-docker'
   check_owners server
 }
 
@@ -269,7 +270,7 @@ check_crash_and_stop() {
 check_one_service() {
   # The running process has no native libraries, so it cannot be replaced.
   : >"$(config environment)"
-  has "sudo scrimp lb without the native libraries" "Restarting the unit" \
+  has "sudo scrimp lb without the native libraries" "Restarting the service" \
     "$(as_admin server sudo scrimp lb --no-docker --app old=8081@8700 2>&1)"
   await "the application of the flag" prints Hello get "$site:8700/"
   await "the backend to join" on server scrimp healthcheck --admin-address 127.0.0.1:9495

@@ -17,6 +17,7 @@ import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.core.config.SavedFlags;
+import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
 import io.scrimplb.membership.Role;
@@ -115,8 +116,8 @@ record ConfigSetCommand(CommandContext context) {
             throws IOException, UneditableException {
         BackendConfig backend = loaded.config().backend();
         Path state = role == Role.BACKEND
-                ? StateDirectory.usual()
-                : loaded.config().loadBalancer().tls().statePath();
+                ? StateDirectory.usual().resolve(SavedStates.BACKEND_DIRECTORY)
+                : loaded.config().loadBalancer().tls().statePath().resolve(SavedStates.DIRECTORY);
         ApplicationDirectory own =
                 new ApplicationDirectory(state.resolve("apps.d"), AllowedDirs.ANY, backend.allowedUnits());
         Optional<ApplicationDirectory> common = backend.applicationDirectory();

@@ -129,7 +129,7 @@ class ConfigSetCommandTest {
         assertThat(existing).hasContent(blog);
         assertThat(applications.toFile().list()).containsExactlyInAnyOrder("shop.yaml", "shop_2.yaml");
         assertThat(applications.resolve("shop_2.yaml")).content().contains("name: shop", "8081");
-        assertThat(state.resolve("apps.d/site.yaml")).content().contains("/opt/site");
+        assertThat(state.resolve("cluster/apps.d/site.yaml")).content().contains("/opt/site");
     }
 
     private void write(String name, String text) throws IOException {

@@ -39,9 +39,6 @@ import org.jspecify.annotations.Nullable;
  * <p>The methods that add or set something are only for the thread that creates the backend. The others are thread-safe.
  */
 public final class BackendCore {
-    /** Below the state directory, which a load balancer may use too. */
-    private static final String FILES = "backend";
-
     /** The applications that the backend offers. Exactly one module provides them. Thread-safe. */
     public interface Applications {
         /** What the backend currently announces. */
@@ -90,7 +87,8 @@ public final class BackendCore {
         this.loaded = loaded;
         this.state = state;
         this.directories = directories;
-        this.files = state.map(path -> new SavedStates(new StateDirectory(path), FILES, Worker::named));
+        this.files = state.map(
+                path -> new SavedStates(new StateDirectory(path), SavedStates.BACKEND_DIRECTORY, Worker::named));
         this.watch = new ConfigurationWatch(loaded, Role.BACKEND);
         this.cluster = new BackendMembership(loaded, identity, context.metrics());
         this.status = new BackendStatus(

@@ -19,6 +19,9 @@ public final class SavedStates implements AutoCloseable {
     /** Below the state directory. Locked by every running load balancer. */
     public static final String DIRECTORY = "cluster";
 
+    /** The directory of a backend, which may share its state directory with a load balancer. */
+    public static final String BACKEND_DIRECTORY = "backend";
+
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
     private static final Logger log = LoggerFactory.getLogger(SavedStates.class);
 
