@@ -37,6 +37,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -346,17 +347,38 @@ public final class ApplicationChanges implements MembershipEvents {
 
     /** The question whether it is served is repeated until it is. */
     private Placement ask(Inquiry.Question question, ApplicationDefinition definition) throws RefusedException {
+        return ask(question, inquired(definition));
+    }
+
+    private boolean isServed(ApplicationDefinition definition) throws RefusedException {
+        return ask(Inquiry.Question.SERVING, inquired(definition), answer -> true)
+                        .state()
+                == Placement.State.SERVED;
+    }
+
+    private static Application inquired(ApplicationDefinition definition) {
         // The load balancer looks only at the routes, and at a port that may be its own. A directory has no port yet,
         // and a host name no address.
         Application wanted = definition.application();
-        Application application =
-                wanted.endpoint() == null && Objects.equals(wanted.listenPort(), wanted.applicationPort())
-                        ? wanted
-                        : wanted.at(1, null);
-        return ask(question, application);
+        return wanted.endpoint() == null && Objects.equals(wanted.listenPort(), wanted.applicationPort())
+                ? wanted
+                : wanted.at(1, null);
     }
 
     private Placement ask(Inquiry.Question question, Application application) throws RefusedException {
+        Placement answer = ask(
+                question,
+                application,
+                one -> question != Inquiry.Question.SERVING || one.state() != Placement.State.FREE);
+        if (answer.state() == Placement.State.REFUSED) {
+            throw new RefusedException(String.join("; ", answer.notes()));
+        }
+        return answer;
+    }
+
+    /** Repeats a question until an answer is final. */
+    private Placement ask(Inquiry.Question question, Application application, Predicate<Placement> isFinal)
+            throws RefusedException {
         long number = ++lastNumber;
         long end = System.nanoTime() + PATIENCE.toNanos();
         boolean answered = false;
@@ -368,10 +390,7 @@ public final class ApplicationChanges implements MembershipEvents {
                 if (answer.number() != number) {
                     continue;
                 }
-                if (answer.state() == Placement.State.REFUSED) {
-                    throw new RefusedException(String.join("; ", answer.notes()));
-                }
-                if (question != Inquiry.Question.SERVING || answer.state() == Placement.State.SERVED) {
+                if (isFinal.test(answer)) {
                     return answer;
                 }
                 answered = true;
@@ -435,13 +454,14 @@ public final class ApplicationChanges implements MembershipEvents {
         ApplicationFile before = valid(home.orElseThrow(), name);
         try {
             Change change = new Change(name, before, before.without(name));
-            return Optional.of(new Removal(effectsOfRemoving(definition.orElseThrow()), false, Optional.of(change)));
+            return Optional.of(
+                    new Removal(effectsOfRemoving(definition.orElseThrow(), before), false, Optional.of(change)));
         } catch (UneditableException e) {
             throw uneditable(name, e);
         }
     }
 
-    private Effects effectsOfRemoving(ApplicationDefinition definition) {
+    private Effects effectsOfRemoving(ApplicationDefinition definition, ApplicationFile file) {
         String name = definition.name();
         Optional<ValueOrigin> origin = announcer.origin(name).filter(place -> !files.defines(name, place));
         if (origin.isPresent()) {
@@ -451,7 +471,16 @@ public final class ApplicationChanges implements MembershipEvents {
         // An application can be removed also while no load balancer answers.
         Effects unknown = new Effects(List.of(name + " is no longer served from this machine"), List.of(), false);
         try {
-            Effects effects = canAskAbout(name) ? effects(ask(Inquiry.Question.REMOVING, definition)) : unknown;
+            if (!canAskAbout(name)) {
+                return unknown;
+            }
+            Effects effects = effects(ask(Inquiry.Question.REMOVING, definition));
+            if (!isServed(definition)) {
+                // The person may have followed the advice for letting it in, but too early.
+                String warning = name + " is defined by " + file.path()
+                        + " but is not served as defined there, and that definition would be deleted";
+                return new Effects(List.of(warning), List.of(), true).and(effects);
+            }
             return effects.takesAway().isEmpty() ? unknown.and(effects) : effects;
         } catch (RefusedException silent) {
             return unknown;

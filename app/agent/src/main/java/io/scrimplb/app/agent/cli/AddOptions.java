@@ -44,11 +44,7 @@ final class AddOptions {
     /** Adds the options to the command. */
     AddOptions(CommandSpec spec, CommandContext context) {
         this.context = context;
-        users = repeatable(
-                spec,
-                "--password",
-                "USER",
-                "Lets only users with a password in. Asks for this user's password, or reads a line of the standard input");
+        users = repeatable(spec, "--password", "USER", "Requires a login, and asks for this user's password");
         networks = repeatable(
                 spec,
                 "--allow",
@@ -59,11 +55,10 @@ final class AddOptions {
         redirect = CommandSpecs.option(
                 spec,
                 "URL",
-                "Redirects all requests, so the application needs no target. Keeps their path and query, unless URL has a path",
+                "Redirects all requests, with their path and query unless URL has a path. Needs no TARGET",
                 "--redirect");
         spa = CommandSpecs.flag(spec, "Answers with /index.html where the directory has no file", "--spa");
-        php = CommandSpecs.flag(
-                spec, "Runs the directory's scripts with php-fpm, and /index.php where it has no file", "--php");
+        php = CommandSpecs.flag(spec, "Runs the directory's scripts with php-fpm", "--php");
     }
 
     private static Supplier<List<String>> repeatable(CommandSpec spec, String name, String label, String description) {

@@ -53,7 +53,6 @@ public record ApplicationCommands(CommandContext context) {
                 "Examples:  scrimp add blog=3000,blog.example.com",
                 "           scrimp add blog --password anna",
                 "           scrimp add wiki=8082,example.com/wiki --strip-prefix",
-                "           scrimp add app=/srv/app,app.example.com --spa",
                 "           scrimp add www=www.example.com --redirect https://example.com",
                 "",
                 "The application gets a file in apps.d. For an existing name, only what you give",

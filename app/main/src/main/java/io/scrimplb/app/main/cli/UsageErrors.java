@@ -18,12 +18,11 @@ import picocli.CommandLine.UnmatchedArgumentException;
 final class UsageErrors implements IParameterExceptionHandler {
     /** Where to find what people expect as a command or flag. Each line has such words, a colon, and the advice. */
     private static final String ADVICE = """
-            maintenance: start and end it in 'scrimp console'
             --cert --certificate --key --tls: name "certificates" in "load-balancer-config" of the configuration file
-            --strip-prefix --rewrite: write "filters: [{rewrite: {path: /}}]" into the application's file
-            --spa --fallback: write "fallback" into "files" in the application's file
-            --auth --basic-auth --password: write the filter "auth" into the application's file; 'scrimp hash-password' helps
-            --redirect: write the filter "respond" into the application's file
+            --strip-prefix --rewrite: use 'scrimp add NAME --strip-prefix', or the filter "rewrite" with 'scrimp edit NAME'
+            --spa --fallback: use 'scrimp add NAME --spa'
+            --auth --basic-auth --password: use 'scrimp add NAME --password USER'
+            --redirect: use 'scrimp add NAME=DOMAIN --redirect URL'
             """;
 
     @Override

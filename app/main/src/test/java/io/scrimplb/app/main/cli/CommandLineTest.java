@@ -125,7 +125,7 @@ class CommandLineTest {
             delimiter = '|',
             value = {
                 "backnd | scrimp: unknown command 'backnd' (did you mean 'backend'?) | scrimp",
-                "maintenance blog | scrimp: unknown command 'maintenance'; start and end it in 'scrimp console' | scrimp",
+                "lb --basic-auth | scrimp: unknown flag '--basic-auth'; use 'scrimp add NAME --password USER' | scrimp lb",
                 "frobnicate | scrimp: unknown command 'frobnicate' | scrimp",
                 "--verison | scrimp: unknown flag '--verison' (did you mean '--version'?) | scrimp",
                 "-c x | scrimp: write the flag '-c' after the command | scrimp",

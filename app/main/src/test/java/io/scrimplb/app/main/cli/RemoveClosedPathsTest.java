@@ -270,7 +270,9 @@ class RemoveClosedPathsTest {
         define(lb.apps, PROTECTED.replace("192.0.2.0/24", "127.0.0.0/8"));
         await().untilAsserted(() ->
                 assertThat(lb.scrimp("status").replaceAll("\\s+", " ")).contains("scrimp remove admin"));
-        assertThat(lb.scrimp("remove", "admin")).startsWith("1 ").contains("it is defined by");
+        assertThat(lb.scrimp("remove", "admin"))
+                .startsWith("1 ")
+                .contains("is defined by", "would be deleted", "--yes");
 
         Files.writeString(lb.file, Files.readString(lb.file).replace(inForce, ""));
         lb.startAgain();
