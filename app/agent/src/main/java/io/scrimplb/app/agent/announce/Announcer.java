@@ -121,6 +121,13 @@ public final class Announcer implements Feature, MembershipEvents {
         return source(application).flatMap(source -> source.origin(application));
     }
 
+    /** Where each source defines an application, including the sources whose definition is not in force. */
+    List<ValueOrigin> origins(String application) {
+        return sources.stream()
+                .flatMap(source -> source.origin(application).stream())
+                .toList();
+    }
+
     /** The endpoints of each application as its source defines them, by name. */
     public Map<String, List<ApplicationDefinition>> defined() {
         return offered.defined();

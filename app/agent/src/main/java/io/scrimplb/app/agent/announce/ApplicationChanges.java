@@ -174,6 +174,26 @@ public final class ApplicationChanges implements MembershipEvents {
         return files.find(name);
     }
 
+    /**
+     * As {@link #file}, for somebody who is to read or replace the whole text.
+     *
+     * @param atSocket whether the caller is at the Unix socket. Others get no invalid file, because it may not be an application file at
+     *     all, and may contain secrets
+     */
+    public Optional<ApplicationFile> fileToEdit(String name, boolean atSocket) throws RefusedException {
+        Optional<ApplicationFile> found = file(name);
+        ApplicationFile invalid =
+                found.filter(file -> file.endpoints(name).isEmpty()).orElse(null);
+        if (invalid != null && !atSocket) {
+            throw new RefusedException(
+                    invalid.path() + " has a mistake; correct it on its machine with: scrimp edit " + name);
+        }
+        if (invalid != null && invalid.text().isEmpty()) {
+            throw new RefusedException(invalid.path() + " is empty or cannot be read; correct or delete it yourself");
+        }
+        return found;
+    }
+
     private static String whereToChange(ValueOrigin origin) {
         if (origin instanceof ValueOrigin.Container) {
             return "it is defined by the labels of " + origin + "; change them, or delete its containers";
@@ -199,12 +219,25 @@ public final class ApplicationChanges implements MembershipEvents {
                 return checked(new Change(name, created.deleted(), created));
             }
             ApplicationFile before = valid(present.get(), name);
-            return checked(new Change(name, before, files.privateIfNecessary(before.with(flag, settings), name)));
+            ApplicationFile after = before.with(flag, settings);
+            // The private directory has no allowed-dirs, so it must not get a path that the author of the file has
+            // chosen.
+            boolean mayMove = before.endpoints(name).stream().noneMatch(one -> keepsPath(one, flag));
+            return checked(new Change(name, before, mayMove ? files.privateIfNecessary(after, name) : after));
         } catch (IOException e) {
             throw new RefusedException(IoErrorText.text(e));
         } catch (UneditableException e) {
             throw uneditable(name, e);
         }
+    }
+
+    /** Whether a directory or socket of an endpoint stays in its file when a flag is applied to it. */
+    private static boolean keepsPath(ApplicationDefinition endpoint, ApplicationFlag flag) {
+        return endpoint.local()
+                .filter(target -> flag.target().isEmpty()
+                        || (target instanceof LocalTarget.Directory directory
+                                && directory.php().isPresent()))
+                .isPresent();
     }
 
     /**
@@ -468,6 +501,12 @@ public final class ApplicationChanges implements MembershipEvents {
             return new Effects(
                     List.of(name + " is still served, as " + origin.get() + " defines it"), List.of(), false);
         }
+        Optional<String> other = otherDefinition(name, file);
+        if (other.isPresent()) {
+            String warning = name + " is still served afterwards, as " + other.get()
+                    + " defines it, and may lose the protection that it has in " + file.path();
+            return new Effects(List.of(warning), List.of(), true);
+        }
         // An application can be removed also while no load balancer answers.
         Effects unknown = new Effects(List.of(name + " is no longer served from this machine"), List.of(), false);
         try {
@@ -485,6 +524,18 @@ public final class ApplicationChanges implements MembershipEvents {
         } catch (RefusedException silent) {
             return unknown;
         }
+    }
+
+    /** Names a further place that defines an application, and that serves it once a file no longer does. */
+    private Optional<String> otherDefinition(String name, ApplicationFile file) {
+        ValueOrigin own = new ValueOrigin.InFile(file.path().toString(), 0, 0);
+        int endpoints = announcer.defined().getOrDefault(name, List.of()).size();
+        return announcer.origins(name).stream()
+                .filter(origin -> !origin.equals(own))
+                .map(ValueOrigin::toString)
+                .findFirst()
+                .or(() -> Optional.of("another file")
+                        .filter(unused -> endpoints > file.endpoints(name).size()));
     }
 
     /** Whether there is a load balancer to ask. Only a load balancer itself can ask about the qualified name of a tenant's application. */

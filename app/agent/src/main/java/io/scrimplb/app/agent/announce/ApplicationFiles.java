@@ -122,7 +122,7 @@ final class ApplicationFiles implements ApplicationSource {
         }
     }
 
-    /** Writes a file for each entry, unless a file had already taken its place. */
+    /** Writes a file for each entry, unless a file had already taken its place. A file that has never been valid has not. */
     private void convertFormerList(SavedStates files) throws IOException {
         files.hold();
         Path list = files.path(FORMER_LIST);
@@ -131,7 +131,8 @@ final class ApplicationFiles implements ApplicationSource {
                     new JsonTrees().readTree(Files.readString(list)).required("applications")) {
                 ApplicationFlag flag = ApplicationFlag.parse(entry.asText());
                 String name = ApplicationVersion.nameIn(flag.name());
-                if (find(name).isEmpty()
+                if (common.flatMap(source -> source.origin(name)).isEmpty()
+                        && origin(name).isEmpty()
                         && configured
                                 .origin(name)
                                 .filter(ValueOrigin.InFile.class::isInstance)

@@ -127,7 +127,8 @@ public final class LocalApplicationResources {
     private Reply show(AdminRequest request) throws RequestRefusedException {
         String name = request.variable("name");
         return answer(request, () -> {
-            ApplicationFile file = changes.file(name).orElse(null);
+            ApplicationFile file =
+                    changes.fileToEdit(name, request.caller().isAtSocket()).orElse(null);
             if (file == null) {
                 return UNKNOWN;
             }
@@ -151,7 +152,8 @@ public final class LocalApplicationResources {
         String name = request.variable("name");
         return answer(request, () -> {
             EditRequest wanted = body(request, EditRequest.class, "{\"text\": \"port: 3000\"}");
-            ApplicationFile file = changes.file(name).orElse(null);
+            ApplicationFile file =
+                    changes.fileToEdit(name, request.caller().isAtSocket()).orElse(null);
             return file == null ? UNKNOWN : save(request, changes.plan(name, file, wanted.text()), wanted.revision());
         });
     }

@@ -114,7 +114,7 @@ public final class ApplicationFile {
      * Returns a version in which an application has the parts that a flag names, and then some further keys. Its other keys stay as they are.
      *
      * @param settings replace the keys with the same names; a null value removes its key
-     * @throws IllegalArgumentException if the flag has a target, but the application has several entries
+     * @throws IllegalArgumentException if the application has several entries, and the flag has a target or they differ in one of the settings
      */
     public ApplicationFile with(ApplicationFlag flag, ObjectNode settings) throws UneditableException {
         boolean isNew = text().isEmpty();
@@ -124,6 +124,17 @@ public final class ApplicationFile {
         if (entries.size() > 1 && !flag.target().isEmpty()) {
             throw new IllegalArgumentException(
                     path() + " has several entries for it; change their targets with: scrimp edit " + flag.name());
+        }
+        for (Map.Entry<String, JsonNode> setting : settings.properties()) {
+            String key = setting.getKey();
+            if (entries.stream()
+                            .map(entry -> editor.get(entry).path(key))
+                            .distinct()
+                            .count()
+                    > 1) {
+                throw new IllegalArgumentException(path() + " has several entries for it, which differ in " + key
+                        + "; change them with: scrimp edit " + flag.name());
+            }
         }
         for (JsonPointer entry : entries) {
             ObjectNode changes = changes(flag, editor.get(entry), isNew);

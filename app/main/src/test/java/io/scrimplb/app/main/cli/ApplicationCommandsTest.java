@@ -373,6 +373,84 @@ class ApplicationCommandsTest {
     }
 
     @Test
+    void anEntryOfTheEarlierListDoesNotGiveWayToAFileThatHasOnlyItsName() throws Exception {
+        balancer.close();
+        Files.writeString(
+                directory.resolve("state/cluster/applications.json"),
+                "{\"applications\": [\"wiki=%d,a.test/wiki\"]}".formatted(wiki));
+        Path other = Files.writeString(apps.resolve("wiki.yaml"), "services: {}");
+
+        startBalancer();
+
+        assertThat(get("/wiki")).isEqualTo("wiki");
+        assertThat(other).hasContent("services: {}");
+    }
+
+    @Test
+    void aFileThatIsInvalidIsNotOpenToTheApiAndOneThatCannotBeReadIsNotEdited() throws Exception {
+        Path other = Files.writeString(apps.resolve("keys.json"), "{\"password\": \"hunter2\"}");
+        Files.writeString(apps.resolve("large.yaml"), "#".repeat(200_000));
+
+        assertThat(put("keys", "{\"text\": \"{\\\"port\\\": 1, \\\"domains\\\": \\\"b.test\\\"}\"}")
+                        .status())
+                .isEqualTo(409);
+        AdminClient.Reply shown = AdminClient.named(
+                        new HostPort(
+                                "127.0.0.1",
+                                balancer.adminAddress().orElseThrow().getPort()),
+                        Optional.of(TOKEN))
+                .get(LocalApplicationResources.PATH + "/keys", PATIENCE);
+
+        assertThat(shown.text()).contains("has a mistake").doesNotContain("hunter2");
+        assertThat(other).content().contains("hunter2");
+        assertThat(scrimp("add", "large=" + wiki)).startsWith("1 ").contains("cannot be read");
+    }
+
+    @Test
+    void aPathThatTheAuthorOfAFileHasChosenStaysSubjectToAllowedDirs() throws Exception {
+        assumeModules(FILES);
+        Path www = Files.createDirectories(directory.resolve("www"));
+        Path elsewhere = Files.createDirectories(directory.resolve("elsewhere"));
+        balancer.close();
+        configure("  allowed-dirs: [" + www + "]");
+        String text = "{domains: b.test, files: {dir: %1$s, php: 'unix:%1$s/socket'}}".formatted(www);
+        Path pages = Files.writeString(apps.resolve("pages.yaml"), text);
+        startBalancer();
+
+        assertThat(scrimp("add", "pages=" + elsewhere)).startsWith("1 ").contains("allowed-dirs");
+
+        assertThat(pages).hasContent(text);
+    }
+
+    @Test
+    void removeAsksIfAnotherDefinitionWouldGoOnServingTheApplication() throws Exception {
+        balancer.close();
+        flags = List.of(ApplicationFlag.parse("blog=" + wiki + ",b.test"));
+        Files.writeString(apps.resolve("blog.yaml"), "{port: 1, domains: b.test, filters: [{allow: 192.0.2.1}]}");
+        Files.writeString(apps.resolve("first.yaml"), "{name: shop, port: 2, domains: c.test}");
+        Files.writeString(apps.resolve("second.yaml"), "{name: shop, port: 3, domains: c.test}");
+        startBalancer();
+
+        assertThat(scrimp("remove", "blog")).startsWith("1 ").contains("still served afterwards, as --app");
+        assertThat(scrimp("remove", "shop")).startsWith("1 ").contains("still served afterwards, as another file");
+        assertThat(scrimp("remove", "--yes", "shop")).startsWith("0 ").contains("still served");
+        assertThat(scrimp("remove", "shop")).startsWith("0 ").doesNotContain("still served");
+    }
+
+    @Test
+    void addDoesNotReplaceTheFiltersOfOneEntryWithThoseOfAnother() throws Exception {
+        String text = """
+                - {port: 1, domains: b.test}
+                - {port: 2, domains: b.test, filters: [{allow: 192.0.2.1}]}
+                """;
+        Path shop = Files.writeString(apps.resolve("shop.yaml"), text);
+
+        assertThat(scrimp("add", "shop", "--header", "A: b")).startsWith("1 ").contains("differ in filters");
+
+        assertThat(shop).hasContent(text);
+    }
+
+    @Test
     void commandsSayWhereAnApplicationIsDefined() throws Exception {
         backend("applications: [{name: far, port: " + wiki + ", domains: a.test, paths: /far}]");
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki", "--allow", "127.0.0.1"))
