@@ -181,7 +181,7 @@ final class ApplicationFiles implements ApplicationSource {
             return file;
         }
         ApplicationFile moved = own.get().directory().create(name).withText(file.text());
-        boolean fits = moved.errors().isEmpty()
+        boolean fits = moved.isComplete()
                 && moved.endpoints(name).size() == moved.applications().size();
         return fits && !moved.applications().isEmpty() ? moved : file;
     }

@@ -27,6 +27,7 @@ import picocli.CommandLine.Model.OptionSpec;
 final class AddOptions {
     private static final String FILTERS = "filters";
     private static final String FILES = "files";
+    private static final List<String> TARGETS = List.of("port", "application-port", "address", FILES);
 
     /** Where Debian, Fedora and Arch Linux put the socket of php-fpm. On Debian, the first is a link to that of the installed version. */
     private static final List<String> PHP_SOCKETS =
@@ -93,6 +94,10 @@ final class AddOptions {
             (written.isArray() ? written.valueStream() : Stream.of(written)).forEach(before::add);
         }
         ArrayNode filters = before.deepCopy();
+        if (!flag.target().isEmpty() && !redirects() && TARGETS.stream().noneMatch(present::has)) {
+            // So far a redirect has stood in place of a target, and it would still answer all requests.
+            filters.removeIf(entry -> entry.size() == 1 && entry.has("respond"));
+        }
         changeFilters(filters);
         if (!filters.equals(before)) {
             settings.set(FILTERS, filters);

@@ -87,6 +87,11 @@ public final class ApplicationFile {
         return ApplicationDirectory.combine(List.of(reading), List.of()).errors();
     }
 
+    /** Whether the file has no errors, and all the error pages that it names exist. */
+    public boolean isComplete() {
+        return errors().isEmpty() && reading.problems().isEmpty();
+    }
+
     /** Returns a version with another text. */
     public ApplicationFile withText(String text) {
         return new ApplicationFile(directory, directory.read(path(), text));

@@ -273,6 +273,16 @@ class ApplicationCommandsTest {
     }
 
     @Test
+    void aTargetTakesThePlaceOfARedirect() throws Exception {
+        assertThat(scrimp("add", "wiki=a.test/wiki", "--redirect", "https://example.com"))
+                .startsWith("0 ");
+
+        assertThat(scrimp("add", "--yes", "wiki=" + wiki)).startsWith("0 ");
+
+        assertThat(get("/wiki")).isEqualTo("wiki");
+    }
+
+    @Test
     void aChangeThatIsInvalidOrOutdatedLeavesTheFileAsItIs() throws Exception {
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 ");
         String text = Files.readString(apps.resolve("wiki.yaml"));
