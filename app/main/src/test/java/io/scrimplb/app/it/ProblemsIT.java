@@ -299,11 +299,11 @@ class ProblemsIT {
                 () -> application("intranet", alive, "allow: [10.0.0.0/8]"),
                 () -> application("intranet", alive, "filters: [{allow: [10.0.0.0/8]}]"));
         fault(
-                "a file lacks .scrimp in its name",
+                "a key has no effect",
                 "A file in apps.d on web1 needs attention",
-                "must end in .scrimp.yaml",
-                () -> Files.writeString(apps.resolve("wiki.yaml"), text("wiki", "application-port: " + alive)),
-                () -> Files.move(apps.resolve("wiki.yaml"), apps.resolve("wiki.scrimp.yaml")));
+                "resources has no effect",
+                () -> application("wiki", alive, "resources: {cpu: 1}"),
+                () -> application("wiki", alive, ""));
         String database = "name: db\nprotocol: tcp\nfilters: [{allow: [10.0.0.0/8]}]\napplication-port: " + alive
                 + "\nlisten-port: ";
         int taken = Ports.listen();
