@@ -32,6 +32,13 @@ final class KernelBacklog {
      */
     static final int APPLICATION_BYTES = 600 * 1024;
 
+    /**
+     * The estimate for a transfer whose {@link ReceiveWindow} is wide, because the kernel then enlarges the application's send buffer too.
+     * Both estimates are about three quarters of what {@code ss -m} shows on loopback. This one applies only to the ceiling, so that the share
+     * has room for ten paused downloads however fast they were.
+     */
+    private static final int WIDE_APPLICATION_BYTES = 1400 * 1024;
+
     /** With less in the proxy's receive queue, the application has nothing more to send. */
     static final int FULL_QUEUE_BYTES = 32 * 1024;
 
@@ -187,18 +194,14 @@ final class KernelBacklog {
                 ? tunnel.mayBlockSender()
                 : !measurable || queues.receiveBytes() >= FULL_QUEUE_BYTES;
         if (!endpoint.config().isAutoRead() && mayHaveMore) {
-            behind = heldByApplication(endpoint, queues.receiveBytes());
+            long unsent = Math.max(0, ReceiveWindow.expectedBytes(endpoint) - queues.receiveBytes());
+            behind = Math.min(unsent, ReceiveWindow.isWide(endpoint) ? WIDE_APPLICATION_BYTES : APPLICATION_BYTES);
             waitingResponses++;
-            applicationBytes += behind;
+            applicationBytes += Math.min(unsent, APPLICATION_BYTES);
         }
         if (stalled) {
             ceilingBytes += queues.receiveBytes() + behind;
         }
-    }
-
-    /** Estimates what an application holds of a response that is not read, beyond what the proxy's socket has received. */
-    private static long heldByApplication(Channel endpoint, int receivedBytes) {
-        return Math.max(0, Math.min(APPLICATION_BYTES, ReceiveWindow.expectedBytes(endpoint) - receivedBytes));
     }
 
     /** Counts the queues of one socket, and returns whether it is stalled. */

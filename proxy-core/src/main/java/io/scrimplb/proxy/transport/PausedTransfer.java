@@ -58,8 +58,7 @@ public final class PausedTransfer {
         }
         holder = connection;
         client = ClientAddresses.clientKey(channel);
-        ReceiveWindow window = ReceiveWindow.of(endpoint);
-        int fullBytes = window != null && window.isWide() ? WIDE_BYTES : FULL_BYTES;
+        int fullBytes = ReceiveWindow.isWide(endpoint) ? WIDE_BYTES : FULL_BYTES;
         long maxBytes = loop.memory().budget().maxPausedBytes(channel);
         if (remainingBytes > 0) {
             bytes = Math.min(fullBytes, remainingBytes);

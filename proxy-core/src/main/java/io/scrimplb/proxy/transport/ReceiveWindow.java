@@ -91,6 +91,12 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
         return wide;
     }
 
+    /** Whether the channel's receive buffer has grown. False if it has a fixed size. */
+    static boolean isWide(Channel channel) {
+        ReceiveWindow window = of(channel);
+        return window != null && window.wide;
+    }
+
     /** Reading pauses while so many bytes of the current transfer are still to come. */
     public void expect(long bytes) {
         expectedBytes = bytes;

@@ -53,7 +53,7 @@ public final class RequestPacer {
     /** A part of a response with this size shows that the response is a bulk transfer, which may stall at any time. */
     private static final int BULK_BYTES = 8 * 1024;
 
-    /** How long a request goes on counting after such a part. */
+    /** How long a request counts after such a part. */
     private static final long BULK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /** How long after the start of a request such parts matter. A client that has taken them for so long reads a stream, such as a camera's. */
@@ -138,7 +138,8 @@ public final class RequestPacer {
 
     private boolean tryStart(Ticket ticket, int limit) {
         boolean takesData = ticket.takesData.getAsBoolean();
-        if (!takesData || !useEarnedStart()) {
+        ticket.earned = takesData && useEarnedStart();
+        if (!ticket.earned) {
             boolean hasRoom = (takesData && counted.isEmpty()) || ofClient.get() < limit;
             if (!hasRoom || recent.size() >= BURST) {
                 return false;
@@ -225,6 +226,9 @@ public final class RequestPacer {
         private boolean queued;
         private boolean counts;
 
+        /** Whether the request started beyond the limits, because the client had taken earlier responses without delay. */
+        private boolean earned;
+
         /** Whether the response waits for the client now. If not, the request counts only until {@link #untilNanos}. */
         private boolean waits;
 
@@ -281,6 +285,10 @@ public final class RequestPacer {
         public void received(int bytes) {
             if (pacer != null && bytes >= BULK_BYTES && pacer.loop.now() - startNanos < YOUNG_NANOS) {
                 untilNanos = pacer.loop.now() + BULK_NANOS;
+                if (!counts && !earned) {
+                    // The response began so late that the request was taken for a long poll.
+                    pacer.count(this);
+                }
             }
         }
 

@@ -72,6 +72,8 @@ class ZeroWindowIT {
     enum Attack {
         AFTER_SMALL_RESPONSES,
         OPENED_WINDOW,
+        /** Stalls only a few responses, after it has taken enough of them to make their buffers grow. */
+        FEW_FAST_RESPONSES,
         LATE_FIRST_BYTE,
         HTTP1,
         HTTP1_AFTER_SMALL_RESPONSES,
@@ -81,7 +83,11 @@ class ZeroWindowIT {
         TCP_ABANDONED;
 
         long intervalMillis() {
-            return this == HTTP1_ABANDONED || this == TCP_ABANDONED ? 200 : 1_000;
+            return switch (this) {
+                case HTTP1_ABANDONED, TCP_ABANDONED -> 200;
+                case FEW_FAST_RESPONSES -> 6_500;
+                default -> 1_000;
+            };
         }
     }
 
@@ -206,11 +212,8 @@ class ZeroWindowIT {
         try {
             switch (attack) {
                 case AFTER_SMALL_RESPONSES -> stallAfterSmallResponses();
-                case OPENED_WINDOW -> {
-                    Socket socket = http2(2 << 20);
-                    socket.getOutputStream().write(Flood.requests(0, 100, "/large"));
-                    new Thread(() -> drain(socket), "attacker").start();
-                }
+                case OPENED_WINDOW -> stallAfterFastStart(100);
+                case FEW_FAST_RESPONSES -> stallAfterFastStart(16);
                 case LATE_FIRST_BYTE -> {
                     for (int i = 0; i < 4; i++) {
                         http2(2_000).getOutputStream().write(Flood.requests(0, 100, "/late"));
@@ -227,6 +230,12 @@ class ZeroWindowIT {
         } catch (IOException closed) {
             // The load balancer need not wait for the end of the attack.
         }
+    }
+
+    private void stallAfterFastStart(int requests) throws IOException {
+        Socket socket = http2(2 << 20);
+        socket.getOutputStream().write(Flood.requests(0, requests, "/large"));
+        new Thread(() -> drain(socket), "attacker").start();
     }
 
     private void stallConnections(int to, int connections) throws IOException {
