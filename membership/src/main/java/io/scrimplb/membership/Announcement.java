@@ -1,5 +1,6 @@
 package io.scrimplb.membership;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +62,23 @@ public record Announcement(
     public Announcement via(@Nullable String address, List<Application> same, TunnelMode mode) {
         return new Announcement(
                 revision, address, same, leaving, mode, complete && same.size() == applications.size(), programVersion);
+    }
+
+    /**
+     * Returns a copy in which the creation time of each container is also given by the clock of the load balancer. The parameters are those of
+     * {@link NamedEndpoint#receivedAt}.
+     */
+    public Announcement receivedAt(long sentMillis, long receivedMillis) {
+        List<Application> dated = new ArrayList<>(applications.size());
+        for (Application application : applications) {
+            NamedEndpoint endpoint = application.endpoint();
+            dated.add(
+                    endpoint == null
+                            ? application
+                            : application.at(
+                                    application.applicationPort(), endpoint.receivedAt(sentMillis, receivedMillis)));
+        }
+        return via(advertiseAddress, dated, tunnel);
     }
 
     /** Returns a copy with further applications appended. */

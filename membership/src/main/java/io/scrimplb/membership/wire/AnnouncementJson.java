@@ -10,7 +10,6 @@ import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.MemberFacts;
-import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
@@ -21,7 +20,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -63,12 +61,12 @@ record AnnouncementJson(
     }
 
     /**
-     * Decodes an announcement that a member has sent itself. The parameters are those of {@link NamedEndpoint#receivedAt}.
+     * Decodes an announcement that a member has sent itself. The parameters are those of {@link Announcement#receivedAt}.
      *
      * @throws IllegalArgumentException if the message as a whole is malformed
      */
     DecodedMessage decodeDirect(long sentMillis, long receivedMillis) {
-        return decode(endpoint -> endpoint.receivedAt(sentMillis, receivedMillis), WireMessage.Announce::new);
+        return decode(announcement -> new WireMessage.Announce(announcement.receivedAt(sentMillis, receivedMillis)));
     }
 
     /**
@@ -77,11 +75,11 @@ record AnnouncementJson(
      * @throws IllegalArgumentException if the message as a whole is malformed
      */
     DecodedMessage decodeRelayed(Relay relay) {
-        return decode(UnaryOperator.identity(), relay::toMessage);
+        return decode(relay::toMessage);
     }
 
     /** Checks the announcement and leaves out the invalid applications. */
-    private DecodedMessage decode(UnaryOperator<NamedEndpoint> dating, Function<Announcement, WireMessage> wrapping) {
+    private DecodedMessage decode(Function<Announcement, WireMessage> wrapping) {
         WireLimits.require(revision >= 0, "revision is not a valid revision");
         WireLimits.require(
                 advertiseAddress == null || ApplicationRules.isAddress(advertiseAddress),
@@ -91,9 +89,6 @@ record AnnouncementJson(
                 "it has " + applications.size() + " applications, more than " + WireLimits.APPLICATIONS);
         List<String> problems = new ArrayList<>();
         List<Application> valid = validApplications(problems);
-        valid.replaceAll(application -> application.endpoint() == null
-                ? application
-                : application.at(application.applicationPort(), dating.apply(application.endpoint())));
         int refused = applications.size() - valid.size();
         Announcement announcement = new Announcement(
                 revision, advertiseAddress, valid, leaving, tunnelMode(), complete && refused == 0, program);

@@ -159,13 +159,14 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
 
     /** Takes an announcement of this load balancer itself; see {@link Registry#self}. */
     public void announcedOwn(Member self, Announcement announcement, Set<Integer> ports) {
+        long now = clock.millis();
+        Announcement received = announcement.receivedAt(now, now);
         if (started.get()) {
             // It keeps its place among the announcements, so that an application can pass to a backend without a gap.
             mailbox.post(new Mailbox.RegistryEvent(known -> known.self(self, ports)));
-            mailbox.announced(self, announcement, Registry.OWN);
+            mailbox.announced(self, received, Registry.OWN);
         } else {
-            Predicate<Registry> own =
-                    known -> known.self(self, ports) | known.announced(self, announcement, Registry.OWN);
+            Predicate<Registry> own = known -> known.self(self, ports) | known.announced(self, received, Registry.OWN);
             ownAtStart = own;
             // Post the announcement as an event too, because another thread may be in start() and miss the field.
             // Clients are admitted only after this event has been handled.

@@ -78,8 +78,16 @@ public record ContainerProtection(
         return isOlder(container) && !filters.contains(container.filtersHash());
     }
 
+    /**
+     * Whether a load balancer has recorded the creation time by its own clock. If not, even a container that is created now may seem older,
+     * because the clock of its machine may be behind.
+     */
+    boolean hasObservedTime() {
+        return observedMillis != 0;
+    }
+
     private boolean isOlder(Offer.Container container) {
-        if (observedMillis != 0 && container.observedMillis() != 0) {
+        if (hasObservedTime() && container.observedMillis() != 0) {
             long laterByMillis = container.observedMillis() - observedMillis;
             if (laterByMillis < -MAX_DELAY_MILLIS) {
                 return true;

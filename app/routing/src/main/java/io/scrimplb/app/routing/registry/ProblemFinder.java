@@ -197,14 +197,8 @@ final class ProblemFinder {
                                 : "the tenant " + OfferValidator.printable(application.tenant()))
                         + " at domains or ports that this token does not name: give the application a name and domains of its own,"
                         + " or join with a token that names them all";
-            } else if (application.isKeptOut(offer) && application.isOlderContainer(offer)) {
-                why =
-                        " is left out, because its container is older than the one that protects the application, and has other"
-                                + " filters: start the newer container, or create this one again. "
-                                + wayIn(application, offer);
             } else if (application.isKeptOut(offer)) {
-                why = " is left out, because its filters differ from those that protect the application:"
-                        + " give it the same filters, or another application name. " + wayIn(application, offer);
+                why = " is left out, because " + filterConflict(application, offer) + wayIn(application, offer);
             } else if (protocol != null && offer.usable() && !application.isInUse(offer)) {
                 why = " offers it as " + offer.protocol().label() + " while it is in use as " + protocol.label()
                         + "; that endpoint is left out: give it the same protocol everywhere";
@@ -228,6 +222,18 @@ final class ProblemFinder {
                 ? "To put the filters of this version in force, run 'scrimp promote " + application.name() + " "
                         + version + "'"
                 : "If the protected backends are gone for good, run 'scrimp remove " + application.name() + "'";
+    }
+
+    private static String filterConflict(RegisteredApplication application, Offer offer) {
+        Optional<ContainerProtection> newer = application.newerProtection(offer);
+        if (newer.isEmpty()) {
+            return "its filters differ from those that protect the application:"
+                    + " give it the same filters, or another application name. ";
+        }
+        return "its container is older than the one that protects the application, and has other filters:"
+                + " start the newer container, or "
+                + (newer.get().hasObservedTime() ? "" : "make sure that the machine's clock is right and then ")
+                + "create this one again. ";
     }
 
     /** An application whose versions are all rolled back, or wait for one that only other load balancers reach. */

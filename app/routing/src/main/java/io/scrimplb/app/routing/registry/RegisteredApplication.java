@@ -363,9 +363,9 @@ final class RegisteredApplication {
         return rivals.keepsOut(offer);
     }
 
-    /** Whether an offer is kept out because its container is older than the one whose protection was last in force. */
-    boolean isOlderContainer(Offer offer) {
-        return rivals.newerThan(offer).isPresent();
+    /** Returns the protection that was last in force, if it keeps the offer out because the offer's container is older. */
+    Optional<ContainerProtection> newerProtection(Offer offer) {
+        return rivals.newerThan(offer);
     }
 
     /**

@@ -15,10 +15,12 @@ import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.EndpointSpec;
@@ -30,6 +32,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +50,8 @@ import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ControlLoopTest {
     private static final MemberFacts FACTS =
@@ -184,6 +189,41 @@ class ControlLoopTest {
             assertThat(status.registry().leases()).hasSize(1);
         }
         assertThat(applied).hasSize(2);
+    }
+
+    @ParameterizedTest(name = "a clock that is off by {0} s, and a container that is {1} s old")
+    @CsvSource({"7200,3600,false", "-7200,1,true"})
+    void onlyANewerContainerReplacesTheProtectionOfTheLoadBalancersOwn(
+            int aheadSeconds, int ageSeconds, boolean served) {
+        start(this::record, Duration.ZERO, Duration.ofSeconds(5));
+        Instant now = Instant.now();
+        Instant remoteNow = now.plusSeconds(aheadSeconds);
+        Application open = container(http("blog"), remoteNow.minusSeconds(ageSeconds));
+        var allowList = ApplicationOptions.NONE.withSettings("{\"filters\": [{\"allow\": \"192.0.2.0/24\"}]}");
+        Application guarded = container(http("blog").withOptions(allowList), now.minusSeconds(600));
+        loop.viewChanged(view(backend(1)));
+        loop.announcedOwn(SELF, announcement(1, guarded), Set.of());
+        assertThat(endpointsInForce()).hasSize(1);
+        loop.announcedOwn(SELF, announcement(2), Set.of());
+        assertThat(endpointsInForce()).isEmpty();
+
+        loop.announced(
+                backend(1), announcement(1, open).receivedAt(remoteNow.toEpochMilli(), now.toEpochMilli()), FACTS);
+
+        assertThat(endpointsInForce()).hasSize(served ? 1 : 0);
+    }
+
+    private static Application container(Application application, Instant created) {
+        return application.at(
+                3000, NamedEndpoint.of("c" + created.getEpochSecond(), null).withCreated(created));
+    }
+
+    /** Waits until the earlier events have been handled. */
+    private List<EndpointSpec> endpointsInForce() {
+        loop.change(registry -> false).join();
+        return last().upstreams().stream()
+                .flatMap(upstream -> upstream.endpoints().stream())
+                .toList();
     }
 
     @Test

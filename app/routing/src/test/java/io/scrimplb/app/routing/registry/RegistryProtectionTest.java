@@ -626,6 +626,16 @@ class RegistryProtectionTest {
     }
 
     @Test
+    void theAdviceNamesTheClockIfANewContainerIsNotEnough() {
+        cluster.backend("one", container(ALLOW, null, 3000, 10_000)).registry.spec();
+
+        assertThat(run(newContainer(OTHER_ALLOW, 3001, 2_860, 10_060))).isEmpty();
+        assertThat(cluster.problems()).anyMatch(line -> line.contains("clock is right and then create this one again"));
+
+        assertThat(run(newContainer(OTHER_ALLOW, 3002, 10_120, 10_120))).containsExactly(3002);
+    }
+
+    @Test
     void anOlderContainerDoesNotBecomeTheNewerOneBecauseItsClockStoodStill() {
         cluster.backend("one", newContainer(ALLOW, 3000, 10_000, 10_000))
                 .registry
