@@ -15,16 +15,28 @@ import java.util.Map;
  * its clients hold, because the connections of a client are spread over all loops.
  */
 public final class ClientShares {
-    /** What counts for each of the two limits. */
-    private record Usage(long shareBytes, long ceilingBytes) {
-        static final Usage NONE = new Usage(0, 0);
+    /** The figures of a {@link KernelBacklog}, for one connection or summed over several. */
+    private record Usage(long shareBytes, long ceilingBytes, long waitingBytes) {
+        static final Usage NONE = new Usage(0, 0, 0);
 
         Usage plus(Usage other) {
-            return new Usage(shareBytes + other.shareBytes, ceilingBytes + other.ceilingBytes);
+            return new Usage(
+                    shareBytes + other.shareBytes,
+                    ceilingBytes + other.ceilingBytes,
+                    waitingBytes + other.waitingBytes);
         }
 
-        long bytes(boolean forCeiling) {
-            return forCeiling ? ceilingBytes : shareBytes;
+        /**
+         * Returns the bytes that must fit into the share. Beyond the ceiling, they include the responses that have not been found stalled yet,
+         * because those would otherwise keep the client beyond it for several more sweeps.
+         */
+        long countedBytes(boolean overCeiling) {
+            return overCeiling ? waitingBytes : shareBytes;
+        }
+
+        /** Returns the part of {@link #countedBytes} that is known not to move. A connection without any is never closed. */
+        long blockedBytes(boolean overCeiling) {
+            return overCeiling ? ceilingBytes : shareBytes;
         }
     }
 
@@ -83,14 +95,15 @@ public final class ClientShares {
             }
             // This is also true if another loop has found the excess, and has already closed its part of it.
             boolean overCeiling = budget.refused().contains(client);
-            claims.sort(Comparator.comparingLong(claim -> claim.usage().bytes(overCeiling)));
-            long bytes = here.bytes(overCeiling);
+            claims.sort(Comparator.comparingLong(claim -> claim.usage().blockedBytes(overCeiling)));
+            long bytes = here.countedBytes(overCeiling);
             // Each loop gives up the same fraction of what the client holds there.
-            double allowed = (double) MemoryBudget.CLIENT_SHARE_BYTES * bytes / Math.max(1, all.bytes(overCeiling));
-            while (bytes > allowed) {
+            double allowed =
+                    (double) MemoryBudget.CLIENT_SHARE_BYTES * bytes / Math.max(1, all.countedBytes(overCeiling));
+            while (bytes > allowed && claims.get(claims.size() - 1).usage().blockedBytes(overCeiling) > 0) {
                 Claim largest = claims.remove(claims.size() - 1);
                 loop.memory().evictBeyondShare(largest.holder(), nowNanos);
-                bytes -= largest.usage().bytes(overCeiling);
+                bytes -= largest.usage().countedBytes(overCeiling);
             }
             remaining.put(client, sum(claims));
         });
@@ -109,9 +122,11 @@ public final class ClientShares {
             if (backlog == null || client == null || ClientAddresses.isShared(client)) {
                 return;
             }
-            if (backlog.shareBytes() > 0 || backlog.ceilingBytes() > 0) {
+            if (backlog.shareBytes() > 0 || backlog.waitingBytes() > 0) {
                 claims.computeIfAbsent(ClientAddresses.clientKey(client), key -> new ArrayList<>())
-                        .add(new Claim(holder, new Usage(backlog.shareBytes(), backlog.ceilingBytes())));
+                        .add(new Claim(
+                                holder,
+                                new Usage(backlog.shareBytes(), backlog.ceilingBytes(), backlog.waitingBytes())));
             }
         });
         return claims;

@@ -243,6 +243,11 @@ final class KernelBacklog {
         return stuckBytes + (stopped ? applicationBytes : 0);
     }
 
+    /** Bytes that would count for the client's ceiling if all its waiting responses turned out to be stalled. An estimate, at least {@link #ceilingBytes}. */
+    long waitingBytes() {
+        return Math.max(ceilingBytes, applicationBytes);
+    }
+
     /**
      * Bytes that count for the client's ceiling: its responses in the stalled sockets, and in the applications behind them. Uploads are left
      * out, because a short pause of the application is not the client's fault. Nothing counts while the connection is reading, because its
