@@ -27,8 +27,8 @@ public final class ClientShares {
         }
 
         /**
-         * Returns the bytes that must fit into the share. Beyond the ceiling, they include the responses that have not been found stalled yet,
-         * because those would otherwise keep the client beyond it for several more sweeps.
+         * Returns the bytes that must fit into the share. If the client exceeds the ceiling, all waiting responses count, because the newest
+         * ones have not had time to stall.
          */
         long countedBytes(boolean overCeiling) {
             return overCeiling ? waitingBytes : shareBytes;
@@ -110,7 +110,7 @@ public final class ClientShares {
         published = remaining;
         if (!pacers.isEmpty()) {
             pacers.values().forEach(pacer -> pacer.sweep(nowNanos));
-            pacers.values().removeIf(RequestPacer::isIdle);
+            pacers.values().removeIf(pacer -> pacer.isIdle(nowNanos));
         }
     }
 

@@ -34,8 +34,10 @@ final class KernelBacklog {
 
     /**
      * The estimate for a transfer whose {@link ReceiveWindow} is wide, because the kernel then enlarges the application's send buffer too.
-     * Both estimates are about three quarters of what {@code ss -m} shows on loopback. This one applies only to the ceiling, so that the share
-     * has room for ten paused downloads however fast they were.
+     * Both estimates are about three quarters of what {@code ss -m} typically shows on loopback.
+     *
+     * <p>It counts for the ceiling when the client holds responses back by flow control although its line is free. If data waits in the
+     * client's socket, the cause may be a gap in the network, which the 16 connections of a download manager should survive.
      */
     private static final int WIDE_APPLICATION_BYTES = 1400 * 1024;
 
@@ -71,7 +73,7 @@ final class KernelBacklog {
     private long measuredMark;
 
     private long stuckBytes;
-    private long ceilingBytes;
+    private long stalledBytes;
     private int waitingResponses;
 
     /** What the applications are assumed to hold of the waiting responses. */
@@ -138,21 +140,22 @@ final class KernelBacklog {
         long readingStep = (long) waitingResponses * READING_BYTES;
         queued = false;
         stuckBytes = 0;
-        ceilingBytes = 0;
+        stalledBytes = 0;
         waitingResponses = 0;
         applicationBytes = 0;
         if (all || isHeldUp(client)) {
             KernelSocket.Queues queues = KernelSocket.queues(client);
             if (add(client, queues, nowNanos)) {
-                ceilingBytes += queues.sendBytes() + pipedBytes(client);
+                stalledBytes += queues.sendBytes() + pipedBytes(client);
             }
         }
         // Without waiting responses the step is 0, which restarts the timer.
         long stillNanos = reading.still(mark, readingStep, nowNanos);
         boolean connectionStalls = stillNanos >= STALLED_NANOS;
+        boolean lineIsFree = KernelSocket.isAvailable(client) && !wasQueued(client);
         holder.forEachEndpoint(endpoint -> {
             if (all || isHeldUp(endpoint)) {
-                addEndpoint(endpoint, connectionStalls, nowNanos);
+                addEndpoint(endpoint, connectionStalls, lineIsFree, nowNanos);
             }
         });
         stopped = mark < FIRST_BYTES || stillNanos >= STOPPED_NANOS;
@@ -185,7 +188,7 @@ final class KernelBacklog {
     }
 
     /** @param connectionStalls decides for a channel that cannot be measured, such as a stream of a tunnel */
-    private void addEndpoint(Channel endpoint, boolean connectionStalls, long nowNanos) {
+    private void addEndpoint(Channel endpoint, boolean connectionStalls, boolean lineIsFree, long nowNanos) {
         KernelSocket.Queues queues = KernelSocket.queues(endpoint);
         boolean measurable = KernelSocket.isAvailable(endpoint);
         boolean stalled = measurable ? add(endpoint, queues, nowNanos) : connectionStalls;
@@ -195,12 +198,13 @@ final class KernelBacklog {
                 : !measurable || queues.receiveBytes() >= FULL_QUEUE_BYTES;
         if (!endpoint.config().isAutoRead() && mayHaveMore) {
             long unsent = Math.max(0, ReceiveWindow.expectedBytes(endpoint) - queues.receiveBytes());
-            behind = Math.min(unsent, ReceiveWindow.isWide(endpoint) ? WIDE_APPLICATION_BYTES : APPLICATION_BYTES);
+            boolean countsAsWide = lineIsFree && ReceiveWindow.isWide(endpoint);
+            behind = Math.min(unsent, countsAsWide ? WIDE_APPLICATION_BYTES : APPLICATION_BYTES);
             waitingResponses++;
             applicationBytes += Math.min(unsent, APPLICATION_BYTES);
         }
         if (stalled) {
-            ceilingBytes += queues.receiveBytes() + behind;
+            stalledBytes += queues.receiveBytes() + behind;
         }
     }
 
@@ -243,9 +247,9 @@ final class KernelBacklog {
         return stuckBytes + (stopped ? applicationBytes : 0);
     }
 
-    /** Bytes that would count for the client's ceiling if all its waiting responses turned out to be stalled. An estimate, at least {@link #ceilingBytes}. */
+    /** A low estimate of what all waiting responses hold, whether or not they have stalled. It is at least {@link #ceilingBytes()}. */
     long waitingBytes() {
-        return Math.max(ceilingBytes, applicationBytes);
+        return Math.max(stalledBytes, applicationBytes);
     }
 
     /**
@@ -254,6 +258,6 @@ final class KernelBacklog {
      * responses then only wait for their turn.
      */
     long ceilingBytes() {
-        return excusedSweeps > 0 ? 0 : ceilingBytes;
+        return excusedSweeps > 0 ? 0 : stalledBytes;
     }
 }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each client has a counter for all its connections, and new requests wait while it is at {@link #SHARE}. A request is counted for a moment
  * after its start, when the size of the response is still unknown. After that moment, long polls and quiet streams are not counted, but a
- * pacer starts only {@link #BURST} of them at a time.
+ * pacer starts only {@link #BURST} of them at a time. A request is counted again if its response turns out to be large.
  *
  * <p>An HTTP/2 or HTTP/3 connection has {@linkplain #of a pacer of its own}, which also counts a request while its response waits for the client.
  * All HTTP/1.1 connections and TCP sessions of a client on one event loop have {@linkplain ClientShares#pacer one in common}. That pacer does
@@ -59,7 +59,7 @@ public final class RequestPacer {
     /** How long after the start of a request such parts matter. A client that has taken them for so long reads a stream, such as a camera's. */
     private static final long YOUNG_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Unfinished requests that a pacer may have started within {@link #BURST_NANOS}. If all of them stall, they stay below the ceiling. */
+    /** Unfinished requests that a pacer may have started within {@link #BURST_NANOS}. If all of them stall at their start, they stay below the ceiling. */
     private static final int BURST = 30;
 
     /** Most applications begin their response within this time. */
@@ -108,9 +108,9 @@ public final class RequestPacer {
                 : new RequestPacer(loop, ClientAddresses.clientKey(connection), true);
     }
 
-    /** Whether no request is queued or has started recently. */
-    boolean isIdle() {
-        return queue.isEmpty() && recent.isEmpty() && counted.isEmpty();
+    /** Whether a common pacer needs no further sweep, because no request is queued, counts, or is young enough to count again. */
+    boolean isIdle(long nowNanos) {
+        return queue.isEmpty() && counted.isEmpty() && nowNanos - movedNanos >= YOUNG_NANOS;
     }
 
     /** To be called at each sweep. It also finds the room that the client's other connections have made. */
@@ -286,7 +286,7 @@ public final class RequestPacer {
             if (pacer != null && bytes >= BULK_BYTES && pacer.loop.now() - startNanos < YOUNG_NANOS) {
                 untilNanos = pacer.loop.now() + BULK_NANOS;
                 if (!counts && !earned) {
-                    // The response began so late that the request was taken for a long poll.
+                    // The endpoint was silent for so long that the request was mistaken for a long poll.
                     pacer.count(this);
                 }
             }

@@ -24,6 +24,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -603,6 +604,26 @@ class KernelMemoryTest {
             assertThat(video.exactly(3 * first)).hasSize(3 * first);
         }
         await().until(() -> budget().used(Area.KERNEL) == 0);
+    }
+
+    @Test
+    @Tag(Part.TIMING)
+    void theConnectionsOfADownloadManagerSurviveAShortGap() throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        int first = 1 << 20;
+        List<RawClient> downloads = new ArrayList<>();
+        for (int i = 0; i < 16; i++) {
+            RawClient download = proxy.with(RawClient.connect(proxy.web(), PIECE.length));
+            download.head("GET /" + LARGE + " HTTP/1.1", "Host: a.test").responseHead();
+            download.exactly(first);
+            downloads.add(download);
+        }
+
+        await().during(Duration.ofSeconds(1)).until(() -> budget().evicted() == 0);
+
+        for (RawClient download : downloads) {
+            assertThat(download.exactly(first)).hasSize(first);
+        }
     }
 
     /**

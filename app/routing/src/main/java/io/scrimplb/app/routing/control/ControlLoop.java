@@ -159,6 +159,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
 
     /** Takes an announcement of this load balancer itself; see {@link Registry#self}. */
     public void announcedOwn(Member self, Announcement announcement, Set<Integer> ports) {
+        // The sender and the receiver have the same clock.
         long now = clock.millis();
         Announcement received = announcement.receivedAt(now, now);
         if (started.get()) {

@@ -203,13 +203,15 @@ class ControlLoopTest {
         Application guarded = container(http("blog").withOptions(allowList), now.minusSeconds(600));
         loop.viewChanged(view(backend(1)));
         loop.announcedOwn(SELF, announcement(1, guarded), Set.of());
-        assertThat(endpointsInForce()).hasSize(1);
+        await().until(() -> endpointsInForce().size() == 1);
         loop.announcedOwn(SELF, announcement(2), Set.of());
-        assertThat(endpointsInForce()).isEmpty();
+        await().until(() -> endpointsInForce().isEmpty());
 
         loop.announced(
                 backend(1), announcement(1, open).receivedAt(remoteNow.toEpochMilli(), now.toEpochMilli()), FACTS);
 
+        await().until(() -> !endpointsInForce().isEmpty()
+                || loop.status().problems().toString().contains("is left out"));
         assertThat(endpointsInForce()).hasSize(served ? 1 : 0);
     }
 
@@ -218,9 +220,7 @@ class ControlLoopTest {
                 3000, NamedEndpoint.of("c" + created.getEpochSecond(), null).withCreated(created));
     }
 
-    /** Waits until the earlier events have been handled. */
     private List<EndpointSpec> endpointsInForce() {
-        loop.change(registry -> false).join();
         return last().upstreams().stream()
                 .flatMap(upstream -> upstream.endpoints().stream())
                 .toList();
