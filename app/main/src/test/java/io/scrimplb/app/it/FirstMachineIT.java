@@ -136,16 +136,13 @@ class FirstMachineIT {
         machine.run("maintenance", "wiki", "off");
         assertThat(get("/wiki/page")).isEqualTo("/page");
 
-        machine.run("add", "wiki", "--allow", "192.0.2.0/24");
-        assertThat(HttpClientConnection.get(port, HOST, "/wiki/").status()).isEqualTo(403);
-
-        machine.run("add", "--yes", "wiki", "--allow", "127.0.0.0/8,::1");
-        assertThat(get("/wiki/page")).isEqualTo("/page");
-
         Scrimp asking = machine.start("add", "wiki", "--password", "anna");
         asking.say("open sesame");
         assertThat(asking.awaitExit()).as(asking::report).isZero();
         assertThat(HttpClientConnection.get(port, HOST, "/wiki/").status()).isEqualTo(401);
+
+        machine.run("add", "wiki", "--allow", "192.0.2.0/24");
+        assertThat(HttpClientConnection.get(port, HOST, "/wiki/").status()).isEqualTo(403);
 
         machine.run("add", "www=www.test@" + port, "--redirect", "https://example.com");
         assertThat(HttpClientConnection.get(port, "www.test", "/a?b").headers())

@@ -29,6 +29,9 @@ final class AddOptions {
     private static final String FILES = "files";
     private static final List<String> TARGETS = List.of("port", "application-port", "address", FILES);
 
+    /** The order in which new filters are placed. An outsider is refused before being asked for a password, and both come before the rest. */
+    private static final List<String> FILTER_ORDER = List.of("allow", "deny", "rate-limit", "auth", "headers", "respond", "rewrite");
+
     /** Where Debian, Fedora and Arch Linux put the socket of php-fpm. On Debian, the first is a link to that of the installed version. */
     private static final List<String> PHP_SOCKETS =
             List.of("/run/php/php-fpm.sock", "/run/php-fpm/www.sock", "/run/php-fpm/php-fpm.sock");
@@ -107,7 +110,7 @@ final class AddOptions {
 
     private void changeFilters(ArrayNode filters) throws IOException {
         if (!networks.get().isEmpty()) {
-            ArrayNode allowed = filter(filters, entry -> entry.has("allow") && !entry.has("unless"))
+            ArrayNode allowed = filter(filters, "allow", entry -> !entry.has("unless"))
                     .putArray("allow");
             networks.get().stream()
                     .flatMap(value -> Stream.of(value.split(",", -1)))
@@ -118,7 +121,7 @@ final class AddOptions {
             if (parts.length < 2) {
                 throw usage("--header needs 'NAME: VALUE', not " + QuotedText.quote(header));
             }
-            ObjectNode set = filter(filters, entry -> entry.has("headers") && !entry.has("unless"))
+            ObjectNode set = filter(filters, "headers", entry -> !entry.has("unless"))
                     .withObject("/headers/response/set");
             String name = parts[0].strip();
             set.properties()
@@ -127,12 +130,12 @@ final class AddOptions {
             set.put(name, parts[1].strip());
         }
         if (stripPrefix.getAsBoolean()) {
-            filter(filters, entry -> entry.path("rewrite").isObject() && !entry.has("unless"))
+            filter(filters, "rewrite", entry -> entry.path("rewrite").isObject() && !entry.has("unless"))
                     .withObject("/rewrite")
                     .put("path", "/");
         }
         redirect.get()
-                .ifPresent(url -> filter(filters, entry -> entry.has("respond") && !entry.has("unless"))
+                .ifPresent(url -> filter(filters, "respond", entry -> !entry.has("unless"))
                         .putObject("respond")
                         .put("status", 308)
                         .put("location", location(url)));
@@ -142,19 +145,33 @@ final class AddOptions {
                 throw usage("--password takes only the name of the user, and then asks for the password");
             }
             String hash = new PasswordPrompt(context).hash("Password for " + QuotedText.line(user) + ": ");
-            filter(filters, entry -> entry.path("auth").has("users"))
+            filter(filters, "auth", entry -> entry.path("auth").has("users"))
                     .withObject("/auth/users")
                     .put(user, hash);
         }
     }
 
-    /** Returns the first matching filter that is not limited by {@code when}, or appends an empty one. */
-    private static ObjectNode filter(ArrayNode filters, Predicate<JsonNode> matches) {
+    /** Returns the first matching filter of a kind that is not limited by {@code when}, or inserts an empty entry for it. */
+    private static ObjectNode filter(ArrayNode filters, String kind, Predicate<JsonNode> matches) {
         return filters.valueStream()
-                .filter(entry -> !entry.has("when") && matches.test(entry))
+                .filter(entry -> entry.has(kind) && !entry.has("when") && matches.test(entry))
                 .map(ObjectNode.class::cast)
                 .findFirst()
-                .orElseGet(filters::addObject);
+                .orElseGet(() -> filters.insertObject(position(filters, kind)));
+    }
+
+    /** Returns the index for a new filter: after all filters of earlier kinds, and then before those of later kinds. */
+    private static int position(ArrayNode filters, String kind) {
+        int rank = FILTER_ORDER.indexOf(kind);
+        List<String> earlier = FILTER_ORDER.subList(0, rank);
+        List<String> later = FILTER_ORDER.subList(rank + 1, FILTER_ORDER.size());
+        int position = filters.size();
+        for (int i = filters.size() - 1; i >= 0 && earlier.stream().noneMatch(filters.get(i)::has); i--) {
+            if (later.stream().anyMatch(filters.get(i)::has)) {
+                position = i;
+            }
+        }
+        return position;
     }
 
     private static String location(String url) {

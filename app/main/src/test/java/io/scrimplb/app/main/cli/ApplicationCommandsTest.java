@@ -273,6 +273,32 @@ class ApplicationCommandsTest {
     }
 
     @Test
+    void theOrderOfTheOptionsMakesNoDifference() throws Exception {
+        List<String> options = List.of("--allow=127.0.0.1", "--header=A: b", "--redirect=example.com", "--strip-prefix");
+        assertThat(scrimp("add", "forward=" + wiki + ",forward.test/a")).startsWith("0 ");
+        assertThat(scrimp("add", "reverse=" + wiki + ",reverse.test/a")).startsWith("0 ");
+
+        for (int i = 0; i < options.size(); i++) {
+            assertThat(scrimp("add", "-y", "forward", options.get(i))).startsWith("0 ");
+            assertThat(scrimp("add", "-y", "reverse", options.get(options.size() - 1 - i))).startsWith("0 ");
+        }
+
+        assertThat(apps.resolve("reverse.yaml"))
+                .hasContent(Files.readString(apps.resolve("forward.yaml")).replace("forward", "reverse"));
+    }
+
+    @Test
+    void onlyClientsWhoMayUseAnApplicationSeeItsMaintenancePage() throws Exception {
+        assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki", "--allow", "127.0.0.1")).startsWith("0 ");
+        await().until(() -> scrimp("maintenance", "wiki", "on", "--message", "Back soon").startsWith("0 "));
+        await().until(() -> get("/wiki").contains("Back soon"));
+
+        assertThat(scrimp("add", "-y", "wiki", "--allow", "192.0.2.1")).startsWith("0 ");
+
+        assertThat(get("/wiki")).doesNotContain("Back soon").isNotEqualTo("wiki");
+    }
+
+    @Test
     void aTargetTakesThePlaceOfARedirect() throws Exception {
         assertThat(scrimp("add", "wiki=a.test/wiki", "--redirect", "https://example.com"))
                 .startsWith("0 ");

@@ -1,5 +1,6 @@
 package io.scrimplb.app.model.schema;
 
+import java.util.Objects;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.core.JsonToken;
@@ -142,28 +143,64 @@ public final class DocumentEditor {
                 }
             }
         } else {
-            updateList(path, present, value);
+            updateList(path, value);
         }
     }
 
-    /** Removes the elements that have no counterpart, so that each remaining one is compared with its own new value. */
-    private void updateList(JsonPointer path, JsonNode present, JsonNode value) throws UneditableException {
+    /** Inserts and removes elements around those that have a counterpart in the new list, so that these stay with their comments. */
+    private void updateList(JsonPointer path, JsonNode value) throws UneditableException {
         JsonNode wanted = asText(value);
-        int surplus = present.size() - value.size();
-        for (int i = present.size() - 1; i >= 0 && surplus > 0; i--) {
-            JsonNode old = present.get(i);
-            if (wanted.valueStream()
-                    .noneMatch(next -> old.isObject() ? keysOf(old).equals(keysOf(next)) : old.equals(next))) {
-                remove(path.appendIndex(i));
-                surplus--;
+        int index = 0;
+        while (index < wanted.size()) {
+            JsonNode present = root.value.at(path);
+            int newIndex = indexOfCounterpart(present.path(index), wanted, index);
+            if (newIndex > index) {
+                insert(path, index, value.get(index));
+                index++;
+            } else if (newIndex < 0 && indexOfCounterpart(wanted.get(index), present, index) > index) {
+                remove(path.appendIndex(index));
+            } else {
+                update(path.appendIndex(index), value.get(index));
+                index++;
             }
         }
-        for (int i = 0; i < value.size(); i++) {
-            update(path.appendIndex(i), value.get(i));
+        while (root.value.at(path).size() > wanted.size()) {
+            remove(path.appendIndex(wanted.size()));
         }
-        for (; surplus > 0; surplus--) {
-            remove(path.appendIndex(value.size()));
+    }
+
+    /** Searches a list, starting at {@code from}, for an equal value or an object with the same keys. Returns -1 if there is none. */
+    private static int indexOfCounterpart(JsonNode element, JsonNode list, int from) {
+        for (int i = from; i < list.size(); i++) {
+            if (element.isObject() ? keysOf(element).equals(keysOf(list.get(i))) : element.equals(list.get(i))) {
+                return i;
+            }
         }
+        return -1;
+    }
+
+    /** Inserts a value before an existing element of a list, and before the comment lines above that element. */
+    private void insert(JsonPointer path, int index, JsonNode value) throws UneditableException {
+        JsonNode expected = root.value.deepCopy();
+        ((ArrayNode) expected.at(path)).insert(index, asText(value));
+        Span list = Objects.requireNonNull(find(path));
+        Span next = list.children.get(index);
+        int start = isBlock(list) ? text.lastIndexOf('-', next.start - 1) : next.start;
+        int line = lineStart(start);
+        String indent = text.substring(line, start);
+        String entry = isBlock(list) ? "- " + blockEntry(null, value, indent + INDENT, newline) : flowEntry(null, value, yaml) + ",";
+        while (line > 0 && ONLY_COMMENT.matcher(text.substring(lineStart(line - 1), line)).matches()) {
+            line = lineStart(line - 1);
+        }
+        accept(indent.isBlank() ? inserted(text, line, indent + entry + newline) : inserted(text, start, entry + " "), expected);
+    }
+
+    private @Nullable Span find(JsonPointer path) {
+        Span found = root;
+        for (JsonPointer rest = path; found != null && !rest.matches(); rest = rest.tail()) {
+            found = found.child(rest);
+        }
+        return found;
     }
 
     private static List<String> keysOf(JsonNode object) {
@@ -176,10 +213,7 @@ public final class DocumentEditor {
      * @throws UneditableException if the change cannot be made; the document is then unchanged
      */
     public void remove(JsonPointer path) throws UneditableException {
-        Span parent = root;
-        for (JsonPointer rest = path.head(); parent != null && !rest.matches(); rest = rest.tail()) {
-            parent = parent.child(rest);
-        }
+        Span parent = find(path.head());
         Span child = parent == null ? null : parent.child(path.last());
         if (parent == null || child == null) {
             return;

@@ -56,6 +56,48 @@ final class DocumentEditorTest {
                 """.replace("\n", newline));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"\n", "\r\n"})
+    void commentsStayWithTheirElementsWhenOthersAreInsertedAndRemoved(String newline) throws Exception {
+        var editor = new DocumentEditor("""
+                filters: # In order.
+                  # Staff only.
+                  - auth: a # Anna.
+                  - respond: r
+                  # No prefix.
+                  - rewrite: w
+                """.replace("\n", newline), true);
+
+        editor.update(at("/filters"), json("[{'allow': 'n'}, {'auth': 'b'}, {'rewrite': 'w'}]"));
+
+        assertThat(editor.text()).isEqualTo("""
+                filters: # In order.
+                  - allow: n
+                  # Staff only.
+                  - auth: b # Anna.
+                  # No prefix.
+                  - rewrite: w
+                """.replace("\n", newline));
+    }
+
+    @Test
+    void elementsAreInsertedBetweenBrackets() throws Exception {
+        var editor = new DocumentEditor("""
+                {"list": [
+                  // Even numbers.
+                  2, 4 // The last.
+                ]}""", false);
+
+        editor.update(at("/list"), json("[1, 2, 3, 4]"));
+
+        assertThat(editor.text()).isEqualTo("""
+                {"list": [
+                  1,
+                  // Even numbers.
+                  2, 3, 4 // The last.
+                ]}""");
+    }
+
     @Test
     void jsonKeepsItsCommentsAndLayout() throws Exception {
         var editor = new DocumentEditor("""

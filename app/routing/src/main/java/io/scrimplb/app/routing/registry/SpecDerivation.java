@@ -354,7 +354,7 @@ final class SpecDerivation {
         List<FilterSpec> filters = new ArrayList<>(inForce);
         filters.removeIf(PlainHttp.WANTED::equals);
         if (http) {
-            maintenance.ifPresent(spec -> filters.add(0, spec));
+            maintenance.ifPresent(spec -> filters.add(afterAccessControl(filters), spec));
         } else {
             // Those of all applications are meant for HTTP. But without "allow" and "deny", everybody would reach the
             // application.
@@ -486,5 +486,14 @@ final class SpecDerivation {
         return !host.equals(Claims.ANY_DOMAIN)
                 && policy.claims().allowsDomain(below)
                 && offer.rights().allowsDomain(below);
+    }
+
+    /** Returns the index after the last filter that controls access. Only clients who may use an application see its maintenance page. */
+    private static int afterAccessControl(List<FilterSpec> filters) {
+        int index = filters.size();
+        while (index > 0 && filters.get(index - 1).protection() != FilterSpec.Protection.ACCESS) {
+            index--;
+        }
+        return index;
     }
 }
