@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.membership.Claims;
 import io.scrimplb.app.model.application.Route;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -96,6 +97,46 @@ final class ClaimTable {
     void replaceClosed(
             String application, Collection<RouteClaim.Request> before, Collection<RouteClaim.Request> after) {
         apply(new Change(application, true, after, ++sequence), before);
+    }
+
+    /**
+     * Lets other applications of the same owner go first on a host. The paths that one of them is waiting for count as claimed just now, and
+     * all other paths keep their position. No claim moves forward, so an owner gains nothing over others by this.
+     */
+    void giveWay(String host, String application, Claims owner, Set<String> preferred) {
+        for (RouteClaim claim : at(host)) {
+            Claimant claimant = claim.claimant();
+            if (!claimant.application().equals(application) || !claimant.rights().equals(owner) || claimant.rank().remembered()) {
+                continue;
+            }
+            List<String> kept = claim.paths();
+            for (RouteClaim other : at(host)) {
+                if (preferred.contains(other.claimant().application()) && other.isQueuedBehind(claim)) {
+                    kept = without(kept, other.paths());
+                }
+            }
+            if (kept.size() < claim.paths().size()) {
+                renewExcept(host, claim, kept);
+            }
+        }
+    }
+
+    private void renewExcept(String host, RouteClaim claim, List<String> kept) {
+        Claimant earlier = claim.claimant();
+        Claimant latest = new Claimant(earlier.rank(), ++sequence, earlier.application(), earlier.rights());
+        List<RouteClaim> parts = new ArrayList<>();
+        parts.add(new RouteClaim(claim.port(), claim.kind(), without(claim.paths(), kept), latest));
+        if (!kept.isEmpty()) {
+            parts.add(new RouteClaim(claim.port(), claim.kind(), kept, earlier));
+        }
+        List<RouteClaim> others = new ArrayList<>(at(host));
+        others.remove(claim);
+        hosts.put(host, Change.inOrder(others, parts));
+        PortUsage port = port(claim);
+        port.remove(claim);
+        parts.forEach(port::add);
+        port.settle(host, at(host));
+        port.settle();
     }
 
     private void apply(Change change, Collection<RouteClaim.Request> before) {
@@ -277,4 +318,6 @@ final class ClaimTable {
         }
         return null;
     }
+
+
 }

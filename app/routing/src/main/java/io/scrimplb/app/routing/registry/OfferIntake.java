@@ -1,5 +1,8 @@
 package io.scrimplb.app.routing.registry;
 
+import java.util.LinkedHashSet;
+import java.util.HashSet;
+import java.util.Set;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Branch;
@@ -112,10 +115,43 @@ final class OfferIntake {
         }
         fitting.refusal().ifPresent(refusal -> applications.refuse(source, refusal));
         List<ClosedPaths.Definition> definitions = definitions(source, announcement, rights);
+        putFilesBeforeContainers(source, byName, definitions);
         if (away) {
             applications.closed().defineAway(definitions, now);
         } else {
             applications.closed().define(source, definitions, now);
+        }
+    }
+
+    /**
+     * Gives the files of a source priority over its containers, as they have when the source starts. A protected container gives way only to
+     * a protected file. An open file becomes one of its {@link Rivals}, and so keeps waiting after a restart too.
+     */
+    private void putFilesBeforeContainers(String source, Map<String, List<Application>> byName, List<ClosedPaths.Definition> definitions) {
+        Set<String> files = new HashSet<>();
+        Set<String> containers = new LinkedHashSet<>();
+        Set<String> withProtection = new HashSet<>();
+        for (ClosedPaths.Definition definition : definitions) {
+            String name = definition.name();
+            List<Application> endpoints = byName.get(name);
+            // The placeholder of a sleeping application does not say whether it stands for a container.
+            if (definition.readable() && endpoints != null && !endpoints.get(0).isStopped()) {
+                (definition.ofContainer() ? containers : files).add(name);
+                if (definition.closes()) {
+                    withProtection.add(name);
+                }
+            }
+        }
+        Set<String> protectedFiles = new HashSet<>(files);
+        protectedFiles.retainAll(withProtection);
+        for (String container : containers) {
+            Offer offer = applications.offer(source, container);
+            Set<String> preferred = withProtection.contains(container) ? protectedFiles : files;
+            if (offer != null && !preferred.isEmpty()) {
+                for (String host : offer.routes().hosts()) {
+                    applications.claims().giveWay(host, container, offer.rights(), preferred);
+                }
+            }
         }
     }
 

@@ -193,15 +193,22 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
         return route.url(port != null && port.decrypts());
     }
 
-    /** Names a live application that has one of the routes, and would keep it. */
+    /** Names a live application that has one of the routes, and would keep it. One that only waits for a route of {@code name} does not count. */
     private Optional<String> holder(String name, Offer offer) {
         RouteSet routes = offer.routes();
         boolean wholePort = routes.kind().takesWholePort();
+        Set<Route> held = Set.copyOf(table.routes(name));
         for (String host : wholePort ? applications.claims().hosts().keySet() : routes.hosts()) {
+            List<String> needed = routes.paths().stream()
+                    .filter(path -> !held.contains(new Route(routes.kind(), routes.port(), host, path)))
+                    .toList();
+            if (needed.isEmpty()) {
+                continue;
+            }
             for (RouteClaim claim : applications.claims().at(host)) {
                 Claimant other = claim.claimant();
                 boolean same = claim.listenPort().equals(routes.listenPort())
-                        && (claim.kind() != routes.kind() || !Collections.disjoint(claim.paths(), routes.paths()));
+                        && (claim.kind() != routes.kind() || !Collections.disjoint(claim.paths(), needed));
                 boolean displaced = other.rank().limited() && offer.rights().unlimited();
                 if (same
                         && !displaced
@@ -212,7 +219,7 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
                                     ? "port " + routes.listenPort()
                                             + " is in use by another application; choose another one"
                                     : "application " + other.application() + " has " + host
-                                            + ClaimTable.common(claim.paths(), routes.paths()).stream()
+                                            + ClaimTable.common(claim.paths(), needed).stream()
                                                     .findFirst()
                                                     .orElse("")
                                             + " already; choose another domain or path, or remove that application");

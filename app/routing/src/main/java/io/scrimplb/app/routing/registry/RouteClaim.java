@@ -14,6 +14,14 @@ record RouteClaim(int port, Route.Kind kind, List<String> paths, Claimant claima
         return ListenPort.of(port, kind);
     }
 
+    /** Whether another claim has the same port, owner and rank, and has priority only because it was made earlier. */
+    boolean isQueuedBehind(RouteClaim other) {
+        return listenPort().equals(other.listenPort())
+                && claimant.rank() == other.claimant.rank()
+                && claimant.rights().equals(other.claimant.rights())
+                && claimant.compareTo(other.claimant) > 0;
+    }
+
     /**
      * Routes that an application asks for.
      *
