@@ -1,5 +1,6 @@
 package io.scrimplb.app.agent.announce;
 
+import io.scrimplb.app.agent.deploy.Deploys;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.ApplicationDefinition;
@@ -76,8 +77,9 @@ public final class ApplicationChanges implements MembershipEvents {
      * @param name the application that the person has named. The file may define others too
      * @param before has no text if the application is new
      * @param after is at another path if the application moves to the private directory
+     * @param setsTarget whether the person has named a target. It replaces that of a deploy, even if the file has it already
      */
-    public record Change(String name, ApplicationFile before, ApplicationFile after) {
+    public record Change(String name, ApplicationFile before, ApplicationFile after, boolean setsTarget) {
         /** The first endpoint of each application that is new or different. */
         List<ApplicationDefinition> changed() {
             return after.applications().stream()
@@ -132,15 +134,17 @@ public final class ApplicationChanges implements MembershipEvents {
     private final ApplicationFiles files;
     private final Optional<Path> state;
     private final Announcer announcer;
+    private final Deploys deploys;
     private final Supplier<Optional<Membership>> cluster;
     private final BlockingQueue<Placement> answers = new ArrayBlockingQueue<>(16);
     private long lastNumber;
 
     ApplicationChanges(
-            ApplicationFiles files, Optional<Path> state, Announcer announcer, Supplier<Optional<Membership>> cluster) {
+            ApplicationFiles files, Optional<Path> state, Announcer announcer, Deploys deploys, Supplier<Optional<Membership>> cluster) {
         this.files = files;
         this.state = state;
         this.announcer = announcer;
+        this.deploys = deploys;
         this.cluster = cluster;
     }
 
@@ -213,17 +217,18 @@ public final class ApplicationChanges implements MembershipEvents {
     public Change plan(ApplicationFlag flag, ObjectNode settings) throws RefusedException {
         String name = ApplicationVersion.nameIn(flag.name());
         Optional<ApplicationFile> present = file(name);
+        boolean setsTarget = !flag.target().isEmpty();
         try {
             if (present.isEmpty()) {
                 ApplicationFile created = files.create(flag, settings);
-                return checked(new Change(name, created.deleted(), created));
+                return checked(new Change(name, created.deleted(), created, setsTarget));
             }
             ApplicationFile before = valid(present.get(), name);
             ApplicationFile after = before.with(flag, settings);
             // The private directory has no allowed-dirs, so it must not get a path that the author of the file has
             // chosen.
             boolean mayMove = before.endpoints(name).stream().noneMatch(one -> keepsPath(one, flag));
-            return checked(new Change(name, before, mayMove ? files.privateIfNecessary(after, name) : after));
+            return checked(new Change(name, before, mayMove ? files.privateIfNecessary(after, name) : after, setsTarget));
         } catch (IOException e) {
             throw new RefusedException(IoErrorText.text(e));
         } catch (UneditableException e) {
@@ -246,7 +251,7 @@ public final class ApplicationChanges implements MembershipEvents {
      * @throws IllegalArgumentException if the text is invalid, with one line for each mistake
      */
     public Change plan(String name, ApplicationFile before, String text) {
-        return checked(new Change(name, before, before.withText(text)));
+        return checked(new Change(name, before, before.withText(text), false));
     }
 
     private static ApplicationFile valid(ApplicationFile file, String name) throws RefusedException {
@@ -282,6 +287,9 @@ public final class ApplicationChanges implements MembershipEvents {
 
     /** Checks whether {@link #apply} may make a change, and tells what that would do. */
     public synchronized Effects effectsOf(Change change) throws RefusedException {
+        if (change.setsTarget() && deploys.deploying().contains(change.name())) {
+            throw new RefusedException("a deploy of " + change.name() + " is running; wait until it has ended");
+        }
         for (LocalTarget target : change.newLocalTargets()) {
             Optional<String> fault = fault(target);
             if (fault.isPresent()) {
@@ -319,7 +327,10 @@ public final class ApplicationChanges implements MembershipEvents {
                     var unused = ask(Inquiry.Question.SERVING, other);
                 }
             }
-            return withNotes(ask(Inquiry.Question.SERVING, named), named.name());
+            Placement served = ask(Inquiry.Question.SERVING, named);
+            // This comes last, because restoring the file would not bring the deploy back.
+            List<String> ofDeploy = change.setsTarget() ? deploys.returnToDefinition(named.name()).join() : List.of();
+            return withNotes(ofDeploy.isEmpty() ? served : ask(Inquiry.Question.SERVING, named), named.name(), ofDeploy);
         } catch (RefusedException e) {
             if (changes) {
                 replace(change.after(), change.before(), change.name());
@@ -372,8 +383,9 @@ public final class ApplicationChanges implements MembershipEvents {
                 .map(own -> path + " would publish the state directory " + own + "; name another place");
     }
 
-    private Placement withNotes(Placement served, String name) {
+    private Placement withNotes(Placement served, String name, List<String> further) {
         List<String> notes = new ArrayList<>(served.notes());
+        notes.addAll(further);
         notes.addAll(announcer.silent(name));
         return new Placement(served.number(), served.state(), served.urls(), notes);
     }
@@ -486,7 +498,7 @@ public final class ApplicationChanges implements MembershipEvents {
         }
         ApplicationFile before = valid(home.orElseThrow(), name);
         try {
-            Change change = new Change(name, before, before.without(name));
+            Change change = new Change(name, before, before.without(name), false);
             return Optional.of(
                     new Removal(effectsOfRemoving(definition.orElseThrow(), before), false, Optional.of(change)));
         } catch (UneditableException e) {

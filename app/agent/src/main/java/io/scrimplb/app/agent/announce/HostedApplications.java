@@ -97,7 +97,6 @@ public final class HostedApplications {
                 tunnel);
         offered.flags(configured::isFlag);
         this.announcer = new Announcer(sources, offered, audience, addresses, local, tunnels::isInUse);
-        this.changes = new ApplicationChanges(applicationFiles, state, announcer, audience::membership);
         var host = new DeployHost(offered, announcer, addresses, local);
         this.deploys = new Deploys(
                 host,
@@ -105,6 +104,7 @@ public final class HostedApplications {
                 files.map(own -> own.file("deploys.json", "scrimp deploy --to fails")),
                 Worker.named("deploys"),
                 System::nanoTime);
+        this.changes = new ApplicationChanges(applicationFiles, state, announcer, deploys, audience::membership);
         offered.onDefinitions(deploys::definitionsChanged);
         announcer.onAnnounced(
                 () -> tunnels.offers(!announcer.announcement().applications().isEmpty()));

@@ -47,6 +47,11 @@ record DeployRecord(
                         : new DeployRecord(definedTargets, version, current.withVersion(version), previous, canary));
     }
 
+    /** Whether some or all requests go to another target than that of the definition. */
+    boolean overridesTarget() {
+        return !current.target().equals(Release.AS_DEFINED) || canary.isPresent();
+    }
+
     DeployRecord withCanary(Release release, int percent) {
         return new DeployRecord(
                 definedTargets, definedVersion, current, previous, Optional.of(new Canary(release, percent)));

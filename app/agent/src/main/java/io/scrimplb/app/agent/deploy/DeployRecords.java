@@ -52,6 +52,12 @@ final class DeployRecords {
         return save();
     }
 
+    /** @return as for {@link #put} */
+    CompletableFuture<Optional<String>> remove(String application) {
+        records.remove(application);
+        return save();
+    }
+
     /**
      * Lets edits of the definitions win. The record of an application ends when that is removed. It stays if the application was missing
      * from the start, because its file may only have a mistake.

@@ -205,6 +205,29 @@ public final class Deploys implements Feature, MembershipEvents {
         }
     }
 
+    /**
+     * Makes an application serve only from the target in its definition, as an edit of that target does.
+     *
+     * @return what a person should know, one line each; empty if no deploy had moved the application
+     */
+    public CompletableFuture<List<String>> returnToDefinition(String application) {
+        CompletableFuture<List<String>> unchanged = CompletableFuture.completedFuture(List.of());
+        if (!active) {
+            return unchanged;
+        }
+        return worker.submit(() -> {
+                    DeployRecord record = records.all().get(application);
+                    if (record == null || !record.overridesTarget()) {
+                        return unchanged;
+                    }
+                    CompletableFuture<Optional<String>> saved = records.remove(application);
+                    publish(nanoTime.getAsLong());
+                    return saved.thenApply(failure -> List.of("the target of its last deploy is no longer used"
+                            + failure.map(why -> ", but will be again after a restart: " + why).orElse("")));
+                })
+                .thenCompose(notes -> notes);
+    }
+
     /** What the command of a deploy has to say. */
     public enum Signal {
         /** It is still there. */

@@ -537,6 +537,22 @@ class ApplicationCommandsTest {
     }
 
     @Test
+    void aTargetGivenToAddReplacesThatOfADeployEvenIfTheFileHasItAlready() throws Exception {
+        assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 ");
+        assertThat(scrimp("deploy", "wiki", "--to", "" + application("next"))).startsWith("0 ");
+        assertThat(scrimp("add", "wiki", "--header", "A: b")).startsWith("0 ");
+        assertThat(get("/wiki")).isEqualTo("next");
+
+        String output = scrimp("add", "wiki=" + wiki);
+
+        assertThat(get("/wiki")).isEqualTo("wiki");
+        assertThat(output).startsWith("0 ").contains("its last deploy is no longer used");
+        balancer.close();
+        startBalancer();
+        assertThat(get("/wiki")).isEqualTo("wiki");
+    }
+
+    @Test
     void aDeployPublishesNoMoreThanAddDoes() throws Exception {
         assumeModules(FILES);
         AdminClient operator = restartAndAskWithAnOperatorsToken();
