@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param compatibleWith versions, or ranges of them, beside which the application's version may serve: at most 8, each of 1 to 64
  *     printable characters
  * @param content the directory or Unix socket that the member serves at the application's port; null if the application listens itself
+ * @param definedIn the file or container that defines the application on its machine; empty if unknown. Only for display, since a member
+ *     can claim anything
  */
 public record ApplicationOptions(
         @Nullable BackendTls backendTls,
@@ -23,36 +25,40 @@ public record ApplicationOptions(
         @Nullable Hsts hsts,
         @Nullable String settings,
         List<String> compatibleWith,
-        @Nullable Content content) {
+        @Nullable Content content, String definedIn) {
     /** All defaults. */
-    public static final ApplicationOptions NONE = new ApplicationOptions(null, null, null, null, List.of(), null);
+    public static final ApplicationOptions NONE = new ApplicationOptions(null, null, null, null, List.of(), null, "");
 
     public ApplicationOptions {
         compatibleWith = List.copyOf(compatibleWith);
     }
 
     public ApplicationOptions withBackendTls(@Nullable BackendTls backendTls) {
-        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content);
+        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn);
     }
 
     public ApplicationOptions withProxyProtocol(@Nullable ProxyProtocol proxyProtocol) {
-        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content);
+        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn);
     }
 
     public ApplicationOptions withHsts(@Nullable Hsts hsts) {
-        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content);
+        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn);
     }
 
     public ApplicationOptions withSettings(@Nullable String settings) {
-        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content);
+        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn);
     }
 
     public ApplicationOptions withCompatibleWith(List<String> compatibleWith) {
-        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content);
+        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn);
     }
 
     public ApplicationOptions withContent(@Nullable Content content) {
-        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content);
+        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn);
+    }
+
+    public ApplicationOptions withDefinedIn(String definedIn) {
+        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn);
     }
 
     /**

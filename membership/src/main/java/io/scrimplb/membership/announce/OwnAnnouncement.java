@@ -103,8 +103,15 @@ public final class OwnAnnouncement {
         return codec.fitting(new Announcement(0, null, applications), token);
     }
 
-    /** Error pages must not push an application out of the announcement. The largest ones go first, in steps that double. */
+    /**
+     * Leaves out details that would push an application out of the announcement: first where the applications are defined, and then the
+     * largest error pages, in steps that double.
+     */
     private void makeRoom(List<Application> applications, List<String> problems) {
+        if (fitting(applications) == applications.size()) {
+            return;
+        }
+        applications.replaceAll(application -> application.withOptions(application.options().withDefinedIn("")));
         int[] chars = applications.stream()
                 .map(application -> application.options().settings())
                 .mapToInt(settings -> settings == null ? 0 : SettingsSize.pageChars(settings))

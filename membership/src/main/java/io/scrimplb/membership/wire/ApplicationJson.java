@@ -150,7 +150,12 @@ final class ApplicationJson {
             @JsonInclude(NON_DEFAULT) List<String> compatibleWith,
             @Nullable String content,
             @JsonInclude(NON_DEFAULT) List<String> substitutes,
-            @Nullable Rewrites rewrites) {
+            @Nullable Rewrites rewrites,
+            @JsonInclude(NON_DEFAULT) String definedIn) {
+        Options {
+            definedIn = ApplicationRules.printable(definedIn, WireLimits.DEFINED_IN_CHARS);
+        }
+
 
         static Options of(ApplicationOptions options) {
             BackendTls tls = options.backendTls();
@@ -165,7 +170,7 @@ final class ApplicationJson {
                     options.compatibleWith(),
                     content == null ? null : content.id(),
                     content == null ? List.of() : content.substitutes(),
-                    content == null ? null : content.rewrites());
+                    content == null ? null : content.rewrites(), options.definedIn());
         }
 
         ApplicationOptions toOptions() {
@@ -175,7 +180,7 @@ final class ApplicationJson {
                     hsts,
                     join("settings", settings, WireLimits.SETTINGS_PIECES),
                     compatibleWith,
-                    content == null ? null : new Content(content, substitutes, rewrites));
+                    content == null ? null : new Content(content, substitutes, rewrites), definedIn);
         }
     }
 

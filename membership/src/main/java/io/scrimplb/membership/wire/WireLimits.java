@@ -67,6 +67,9 @@ public final class WireLimits {
     /** Characters of the version of a member's program. A longer one is ignored. */
     public static final int PROGRAM_VERSION_CHARS = 32;
 
+    /** Characters of the file or container that defines an application. A longer text is cut. */
+    public static final int DEFINED_IN_CHARS = 200;
+
     private WireLimits() {}
 
     /** Splits a long text into strings of at most {@link #STRING_CHARS}, so that the parser can apply that small limit to every string. */

@@ -645,4 +645,19 @@ class WireCodecTest {
                         .isEqualTo(DecodedMessage.of(
                                 new WireMessage.Announce(new Announcement(1, null, List.of()).by(believed)))));
     }
+
+    @Test
+    void thePlaceOfADefinitionIsCutAndMadePrintable() {
+        byte[] hostile = new String(codec.encode(announcementDefinedIn("PLACE")), StandardCharsets.UTF_8)
+                .replace("PLACE", "\\u001b\\n\\u202e" + "x".repeat(1000))
+                .getBytes(StandardCharsets.UTF_8);
+
+        assertThat(codec.decode(hostile, 0, hostile.length))
+                .isEqualTo(DecodedMessage.of(announcementDefinedIn("???" + "x".repeat(WireLimits.DEFINED_IN_CHARS - 4) + "…")));
+    }
+
+    private static WireMessage announcementDefinedIn(String place) {
+        Application blog = Application.named("blog").withPort(80).withOptions(ApplicationOptions.NONE.withDefinedIn(place));
+        return new WireMessage.Announce(new Announcement(1, null, List.of(blog)));
+    }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.agent.announce;
 
+import java.util.ArrayList;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
@@ -73,6 +74,9 @@ public final class Announcer implements Feature, MembershipEvents {
     /** The applications that listen at another address than the usual one, by identity. */
     private Map<String, InetAddress> unusual = Map.of();
 
+    /** The file or container that defines each application, by name. */
+    private Map<String, String> definedIn = Map.of();
+
     private Runnable announced = () -> {};
     private boolean started;
     private boolean measuring;
@@ -103,11 +107,20 @@ public final class Announcer implements Feature, MembershipEvents {
         context.addProblems(offered::problems);
         offered.followHosts(this::announce);
         for (ApplicationSource source : sources) {
-            source.start(contents -> {
-                if (offered.update(source.name(), contents)) {
-                    announce();
-                }
-            });
+            source.start(contents -> sourceChanged(offered.update(source.name(), contents)));
+        }
+    }
+
+    /** A definition that has only moved to another file is announced too. */
+    private synchronized void sourceChanged(boolean applicationsChanged) {
+        Map<String, String> before = definedIn;
+        definedIn = new HashMap<>();
+        for (String name : offered.defined().keySet()) {
+            Optional<ValueOrigin> origin = origin(name);
+            definedIn.put(name, origin.isPresent() ? origin.get().toString() : before.getOrDefault(name, ""));
+        }
+        if (applicationsChanged || !definedIn.equals(before)) {
+            announce();
         }
     }
 
@@ -274,16 +287,17 @@ public final class Announcer implements Feature, MembershipEvents {
     }
 
     private synchronized void publish(Announcement next) {
-        List<Application> located = next.applications().stream()
-                .map(one -> {
-                    InetAddress place =
-                            addresses.areReachedDirectly(next.tunnel()) ? unusual.get(one.identity()) : null;
-                    return place == null ? one : one.withHost(place.getHostAddress());
-                })
-                .toList();
+        List<Application> described = new ArrayList<>();
+        List<Application> located = new ArrayList<>();
+        for (Application plain : next.applications()) {
+            Application application = plain.withOptions(plain.options().withDefinedIn(definedIn.getOrDefault(plain.name(), "")));
+            InetAddress place = addresses.areReachedDirectly(next.tunnel()) ? unusual.get(application.identity()) : null;
+            described.add(application);
+            located.add(place == null ? application : application.withHost(place.getHostAddress()));
+        }
         List<Application> closed = offered.closed();
         audience.announce(
-                next.plus(closed),
+                next.via(next.advertiseAddress(), described, next.tunnel()).plus(closed),
                 next.via(next.advertiseAddress(), located, next.tunnel()).plus(closed));
     }
 

@@ -347,6 +347,6 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
                         .orElse(null),
                 version.settings(),
                 version.compatibleWith(),
-                content);
+                content, "");
     }
 }

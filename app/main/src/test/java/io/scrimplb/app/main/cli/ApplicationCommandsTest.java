@@ -506,6 +506,22 @@ class ApplicationCommandsTest {
     }
 
     @Test
+    void commandsNameTheFileOnAnotherMachineAlsoAfterItIsRenamed() throws Exception {
+        Path remote = Files.createDirectory(directory.resolve("remote"));
+        Path far = Files.writeString(remote.resolve("far.yaml"), "{name: far, port: " + wiki + ", domains: b.test}");
+        Path www = Files.writeString(remote.resolve("www.yaml"), "{domains: c.test, filters: [{respond: {status: 308, location: /a}}]}");
+        backend("application-config-dir: " + remote);
+
+        await().untilAsserted(() -> assertThat(scrimp("list")).contains("(" + far + ")", "(" + www + ")"));
+        for (String command : List.of("show", "edit", "remove")) {
+            assertThat(scrimp(command, "far")).contains("far is defined in machine ", "(" + far + ")");
+        }
+
+        Path renamed = Files.move(far, remote.resolve("renamed.yaml"));
+        await().untilAsserted(() -> assertThat(scrimp("list")).contains("(" + renamed + ")"));
+    }
+
+    @Test
     void aBackupHasTheCertificateFilesAndNamesThoseThatItLeavesOut() throws Exception {
         Path chain = Files.writeString(directory.resolve("chain.pem"), "chain");
         Path key = Files.createSymbolicLink(directory.resolve("key.pem"), chain);

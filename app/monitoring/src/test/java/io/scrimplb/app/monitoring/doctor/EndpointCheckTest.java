@@ -67,7 +67,7 @@ class EndpointCheckTest {
                 0,
                 Map.of(EndpointFact.EJECTED, Instant.EPOCH),
                 "",
-                new EndpointStatus.Origin("web1", ""));
+                new EndpointStatus.Origin("web1", "", ""));
         var shop = new ApplicationStatus("shop", "https", List.of(), List.of(ejected), null);
 
         assertThat(EndpointCheck.run(List.of(application("blog", address), shop), Set.of("shop")))

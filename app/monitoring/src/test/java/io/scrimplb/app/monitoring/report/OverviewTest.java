@@ -67,7 +67,7 @@ final class OverviewTest {
 
     private static EndpointStatus endpoint(String address) {
         return new EndpointStatus(
-                "web1-1", address, 100, null, false, 0, Map.of(), "", new EndpointStatus.Origin("web1", ""));
+                "web1-1", address, 100, null, false, 0, Map.of(), "", new EndpointStatus.Origin("web1", "", ""));
     }
 
     private void offer(String name, String... routes) {

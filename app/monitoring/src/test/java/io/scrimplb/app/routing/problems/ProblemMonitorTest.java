@@ -76,7 +76,7 @@ final class ProblemMonitorTest {
                 0,
                 facts,
                 "",
-                new EndpointStatus.Origin("web1", ""));
+                new EndpointStatus.Origin("web1", "", ""));
         applications.add(
                 new ApplicationStatus(name, "http", TestRoutes.of(":80 " + name + "/"), List.of(endpoint), null));
     }
@@ -162,7 +162,7 @@ final class ProblemMonitorTest {
                 Claims.UNLIMITED));
         Map.of("vpn", "[100:0:0:0:0:0:0:1]:1", "game", "192.168.1.10:2").forEach((name, address) -> {
             var endpoint = new EndpointStatus(
-                    "web1-a", address, 100, null, false, 0, Map.of(), "", new EndpointStatus.Origin("web1", ""));
+                    "web1-a", address, 100, null, false, 0, Map.of(), "", new EndpointStatus.Origin("web1", "", ""));
             applications.add(new ApplicationStatus(name, "udp", TestRoutes.of(":8500 udp"), List.of(endpoint), null));
         });
 

@@ -40,7 +40,7 @@ public final class EffectiveConfigResources {
      */
     public record Definition(String name, List<String> routes, List<String> targets, List<Place> definedIn) {}
 
-    /** @param place a file, a container, a document, a lease, or another machine */
+    /** @param place a file, a container, a document, a lease, or another machine with its file or container */
     public record Place(Kind kind, String place) {
         /** Tells a client how the definition can be changed. */
         public enum Kind {
@@ -113,7 +113,7 @@ public final class EffectiveConfigResources {
                                 .toList(),
                         endpoints.stream()
                                 .limit(MAX_LISTED)
-                                .map(endpoint -> place(endpoint, application.name(), decided))
+                                .map(endpoint -> place(endpoint, application.name(), decided, now.members()))
                                 .distinct()
                                 .toList()));
             }
@@ -121,12 +121,16 @@ public final class EffectiveConfigResources {
         return Reply.jsonLine(200, new Definitions(all));
     }
 
-    private Place place(EndpointStatus endpoint, String application, SharedConfig decided) {
+    private Place place(EndpointStatus endpoint, String application, SharedConfig decided, List<MemberStatus> members) {
         ValueOrigin origin = offeredBy(endpoint.member(), application, decided);
         if (origin instanceof ValueOrigin.Announced) {
-            return endpoint.machine().isEmpty()
-                    ? new Place(Place.Kind.LEASE, "lease " + endpoint.member())
-                    : new Place(Place.Kind.MACHINE, "machine " + endpoint.machine());
+            String definedIn = endpoint.origin().definedIn();
+            String detail = definedIn.isEmpty() ? "" : " (" + definedIn + ")";
+            return members.stream()
+                    .filter(member -> member.handle().equals(endpoint.member()))
+                    .findFirst()
+                    .map(member -> new Place(Place.Kind.MACHINE, "machine " + member.host() + detail))
+                    .orElse(new Place(Place.Kind.LEASE, "lease " + endpoint.member()));
         }
         return origin instanceof ValueOrigin.Document
                 ? new Place(Place.Kind.DOCUMENT, "document " + origin)

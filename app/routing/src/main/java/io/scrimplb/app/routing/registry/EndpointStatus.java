@@ -30,9 +30,14 @@ public record EndpointStatus(
     /**
      * @param machine name of the member's machine; empty for a static address and a lease
      * @param target the directory or socket that the member serves at this port; empty if it is none
+     * @param definedIn the file or container that defines it, as its member reports; empty if unknown
      */
-    public record Origin(String machine, String target) {
-        public static final Origin NONE = new Origin("", "");
+    public record Origin(String machine, String target, String definedIn) {
+        public static final Origin NONE = new Origin("", "", "");
+
+        Origin withDefinedIn(String place) {
+            return place.equals(definedIn) ? this : new Origin(machine, target, place);
+        }
     }
 
     /** Without an origin. */
@@ -92,7 +97,7 @@ public record EndpointStatus(
     /** The same with the directory or socket that is served at its port. */
     public EndpointStatus serving(String target) {
         return new EndpointStatus(
-                member, address, weight, version, suspected, inFlight, facts, name, new Origin(machine(), target));
+                member, address, weight, version, suspected, inFlight, facts, name, new Origin(machine(), target, origin.definedIn()));
     }
 
     /** The same for an endpoint at which nothing listens, although the proxy has not noticed it. */

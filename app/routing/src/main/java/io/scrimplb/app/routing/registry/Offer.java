@@ -203,6 +203,7 @@ record Offer(
      * @param endpointName as {@link Application#endpointName}; empty for a static backend
      * @param content the directory or Unix socket behind its endpoint; empty for an application that listens itself
      * @param container null unless it comes from the labels of a container
+     * @param definedIn as {@link io.scrimplb.membership.ApplicationOptions#definedIn}
      * @param definitionHash the {@link Offer#definitionHash} of an entry whose own routes differ from those of the whole offer; else null
      */
     record Terms(
@@ -216,7 +217,7 @@ record Offer(
             @Nullable Branch branch,
             String endpointName,
             Optional<LocalContent> content,
-            @Nullable Container container,
+            @Nullable Container container, String definedIn,
             @Nullable String definitionHash) {
         private static final String CONNECTION = "backend-tls, proxy-protocol or hsts";
 
@@ -232,7 +233,7 @@ record Offer(
                     branch,
                     endpointName,
                     content,
-                    container,
+                    container, definedIn,
                     hash);
         }
 

@@ -76,7 +76,7 @@ public record RegistryStatus(
                 .forEach(known -> shownMembers.add(known.status()));
         shownMembers.sort(Comparator.comparing(MemberStatus::handle));
         Map<String, EndpointStatus.Origin> origins = new HashMap<>();
-        shownMembers.forEach(member -> origins.put(member.handle(), new EndpointStatus.Origin(member.host(), "")));
+        shownMembers.forEach(member -> origins.put(member.handle(), new EndpointStatus.Origin(member.host(), "", "")));
         List<ApplicationStatus> shownApplications = new ArrayList<>();
         Map<String, OwnSettings> ownSettings = new HashMap<>();
         applications.applications().forEach((name, application) -> {
@@ -112,9 +112,10 @@ public record RegistryStatus(
         for (Offer offer : application.servingOffers()) {
             String version = offer.terms().version().text();
             String name = offer.terms().endpointName();
+            String definedIn = offer.terms().definedIn();
             if (offer.onlyResponds()) {
                 endpoints.add(new EndpointStatus(
-                        offer.source(), EndpointStatus.RESPONDS, offer.terms().weight(), null, false));
+                        offer.source(), EndpointStatus.RESPONDS, offer.terms().weight(), null, false, 0, Map.of(), "", EndpointStatus.Origin.NONE.withDefinedIn(definedIn)));
             }
             for (InetSocketAddress endpoint : offer.endpoints()) {
                 endpoints.add(new EndpointStatus(
@@ -126,7 +127,7 @@ public record RegistryStatus(
                         0,
                         Map.of(),
                         name.equals(Integer.toString(endpoint.getPort())) ? "" : name,
-                        origins.getOrDefault(offer.source(), EndpointStatus.Origin.NONE)));
+                        origins.getOrDefault(offer.source(), EndpointStatus.Origin.NONE).withDefinedIn(definedIn)));
             }
         }
         endpoints.sort(Comparator.comparing(EndpointStatus::member).thenComparing(EndpointStatus::address));
