@@ -175,7 +175,7 @@ public final class ApplicationChanges implements MembershipEvents {
         if (elsewhere.isPresent()) {
             throw new RefusedException(whereToChange(elsewhere.get()));
         }
-        return files.find(name);
+        return files.directories().find(name);
     }
 
     /**
@@ -220,7 +220,7 @@ public final class ApplicationChanges implements MembershipEvents {
         boolean setsTarget = !flag.target().isEmpty();
         try {
             if (present.isEmpty()) {
-                ApplicationFile created = files.create(flag, settings);
+                ApplicationFile created = files.directories().create(flag, settings);
                 return checked(new Change(name, created.deleted(), created, setsTarget));
             }
             ApplicationFile before = valid(present.get(), name);
@@ -228,7 +228,7 @@ public final class ApplicationChanges implements MembershipEvents {
             // The private directory has no allowed-dirs, so it must not get a path that the author of the file has
             // chosen.
             boolean mayMove = before.endpoints(name).stream().noneMatch(one -> keepsPath(one, flag));
-            return checked(new Change(name, before, mayMove ? files.privateIfNecessary(after, name) : after, setsTarget));
+            return checked(new Change(name, before, mayMove ? files.directories().privateIfNecessary(after, name) : after, setsTarget));
         } catch (IOException e) {
             throw new RefusedException(IoErrorText.text(e));
         } catch (UneditableException e) {
@@ -476,7 +476,7 @@ public final class ApplicationChanges implements MembershipEvents {
 
     /** What {@link #remove} would do; empty if this process has no application of that name, and no path is closed for it. */
     public synchronized Optional<Removal> previewRemoval(String name) throws RefusedException {
-        Optional<ApplicationFile> home = files.find(name);
+        Optional<ApplicationFile> home = files.directories().find(name);
         Optional<ApplicationDefinition> definition =
                 home.flatMap(file -> file.endpoints(name).stream().findFirst());
         try {

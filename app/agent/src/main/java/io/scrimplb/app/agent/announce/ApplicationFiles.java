@@ -1,5 +1,6 @@
 package io.scrimplb.app.agent.announce;
 
+import io.scrimplb.app.core.config.ApplicationDirectories;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -30,14 +31,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds and saves the files in which the applications of this process are defined.
  *
- * <p>A new application goes to {@code application-config-dir} if possible. That directory may be missing or read-only, and its files may name
- * only the {@code allowed-dirs}. For those cases the process has a private {@code apps.d} in its state directory, for which this class is the
- * source. It is read only if it exists, and only by the process that has locked the state directory. Thread-safe.
+ * <p>This class is also the source for the private one of the {@link ApplicationDirectories}. That directory is read only if it exists, and
+ * only by the process that has locked the state directory. Thread-safe.
  */
 final class ApplicationFiles implements ApplicationSource {
     private static final Logger log = LoggerFactory.getLogger(ApplicationFiles.class);
 
-    private static final String PRIVATE_DIRECTORY = "apps.d";
 
     /** The file in which {@code scrimp add} kept its arguments before it wrote application files. */
     private static final String FORMER_LIST = "applications.json";
@@ -70,7 +69,7 @@ final class ApplicationFiles implements ApplicationSource {
         this.configured = configured;
         this.state = state;
         this.own = state.map(files -> new DirectoryApplications(
-                new ApplicationDirectory(files.path(PRIVATE_DIRECTORY), AllowedDirs.ANY, allowedUnits), state, worker));
+                new ApplicationDirectory(files.path(ApplicationDirectories.PRIVATE_NAME), AllowedDirs.ANY, allowedUnits), state, worker));
     }
 
     @Override
@@ -137,7 +136,7 @@ final class ApplicationFiles implements ApplicationSource {
                                 .origin(name)
                                 .filter(ValueOrigin.InFile.class::isInstance)
                                 .isEmpty()) {
-                    ApplicationFile file = create(flag, JsonNodeFactory.instance.objectNode());
+                    ApplicationFile file = directories().create(flag, JsonNodeFactory.instance.objectNode());
                     save(file, name);
                     log.info("the application {} is now defined in {}", name, file.path());
                 }
@@ -148,10 +147,8 @@ final class ApplicationFiles implements ApplicationSource {
         Files.delete(list);
     }
 
-    /** As {@link ApplicationDirectory#find}, in both directories. */
-    Optional<ApplicationFile> find(String name) {
-        return common.flatMap(source -> source.directory().find(name))
-                .or(() -> own.flatMap(source -> source.directory().find(name)));
+    ApplicationDirectories directories() {
+        return new ApplicationDirectories(common.map(DirectoryApplications::directory), own.map(DirectoryApplications::directory));
     }
 
     /** Whether an application is defined in one of the two directories. Reads no file. */
@@ -159,31 +156,6 @@ final class ApplicationFiles implements ApplicationSource {
         return common.flatMap(source -> source.origin(name))
                 .or(() -> origin(name))
                 .equals(Optional.of(origin));
-    }
-
-    /**
-     * Returns the file for a new application, as {@link ApplicationFile#with} makes it. It may have errors.
-     *
-     * @throws IOException if there is no directory for it
-     */
-    ApplicationFile create(ApplicationFlag flag, ObjectNode settings) throws IOException, UneditableException {
-        ApplicationDirectory writable = common.map(DirectoryApplications::directory)
-                .filter(directory -> Files.isDirectory(directory.path()) && Files.isWritable(directory.path()))
-                .or(() -> own.map(DirectoryApplications::directory))
-                .orElseThrow(() -> new IOException("this process has no state directory"));
-        String name = ApplicationVersion.nameIn(flag.name());
-        return privateIfNecessary(writable.create(name).with(flag, settings), name);
-    }
-
-    /** Returns a file in the private directory if the text is valid only there, and otherwise the file itself. */
-    ApplicationFile privateIfNecessary(ApplicationFile file, String name) {
-        if (file.errors().isEmpty() || own.isEmpty()) {
-            return file;
-        }
-        ApplicationFile moved = own.get().directory().create(name).withText(file.text());
-        boolean fits = moved.isComplete()
-                && moved.endpoints(name).size() == moved.applications().size();
-        return fits && !moved.applications().isEmpty() ? moved : file;
     }
 
     /** Saves a file in which an application has changed. When this returns, the sources have reported the change. */

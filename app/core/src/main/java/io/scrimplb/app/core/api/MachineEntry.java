@@ -12,6 +12,7 @@ import java.util.Optional;
  * @param id the credential by which it is revoked; empty if that is not known
  * @param state {@link #UP}, {@link #OLD_SECRET} or {@link #AWAY}
  * @param service whether an operator has taken it out of service
+ * @param shownWith for a backend on the machine of a load balancer, the member name of that load balancer
  * @param lastSeen when it left the cluster, if it is away
  */
 public record MachineEntry(
@@ -27,6 +28,7 @@ public record MachineEntry(
         boolean self,
         String service,
         @JsonUnwrapped Optional<Activity> activity,
+        Optional<String> shownWith,
         Optional<Instant> lastSeen) {
     public static final String UP = "up";
     /** The machine is connected, but has not yet got the present cluster secret. */

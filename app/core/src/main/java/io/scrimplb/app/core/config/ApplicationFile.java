@@ -247,60 +247,21 @@ public final class ApplicationFile {
     }
 
     /**
-     * Writes this version, or deletes the file if the text is empty. After a crash, the file has either its old or its new text. It keeps its
-     * permissions, and a new file is readable only by its owner and group, because it may contain password hashes.
+     * Writes this version as a {@link FileReplacement}, or deletes the file if the text is empty.
      *
      * @throws IOException if the directory cannot be written, or if the file is a link
      */
     public void save() throws IOException {
         if (text().isEmpty()) {
-            Files.deleteIfExists(path());
+            FileReplacement.delete(path());
         } else if (Files.isSymbolicLink(path())) {
             throw new IOException("it is a link, so change the file that it leads to");
         } else {
-            Path fresh = directory.path().resolve("." + UUID.randomUUID());
-            try {
-                write(fresh);
-                Files.move(fresh, path(), StandardCopyOption.ATOMIC_MOVE);
-            } finally {
-                Files.deleteIfExists(fresh);
+            try (var replacement = new FileReplacement(path(), "")) {
+                // The owner may change, because this process is the one that has to read the file.
+                replacement.write(text());
+                replacement.commit();
             }
-        }
-        try (FileChannel names = FileChannel.open(directory.path(), StandardOpenOption.READ)) {
-            names.force(true);
-        } catch (IOException unsupported) {
-            // Some systems cannot sync a directory. The change has been made all the same.
-        }
-    }
-
-    private void write(Path fresh) throws IOException {
-        try (FileChannel out = FileChannel.open(fresh, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-            // Others may write to the directory, and could replace the new file with a link.
-            PosixFileAttributeView view =
-                    Files.getFileAttributeView(fresh, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
-            if (view != null) {
-                copyPermissions(view);
-            }
-            ByteBuffer bytes = StandardCharsets.UTF_8.encode(text());
-            while (bytes.hasRemaining()) {
-                out.write(bytes);
-            }
-            out.force(true);
-        }
-    }
-
-    private void copyPermissions(PosixFileAttributeView fresh) throws IOException {
-        if (!Files.exists(path())) {
-            fresh.setPermissions(PosixFilePermissions.fromString("rw-r-----"));
-            return;
-        }
-        PosixFileAttributes old = Files.readAttributes(path(), PosixFileAttributes.class);
-        fresh.setPermissions(old.permissions());
-        try {
-            fresh.setGroup(old.group());
-            fresh.setOwner(old.owner());
-        } catch (IOException notPermitted) {
-            // Only root may give a file away. It then belongs to the user of this process.
         }
     }
 }

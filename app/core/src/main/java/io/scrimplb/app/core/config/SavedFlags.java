@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.config;
 
+import java.nio.file.AccessDeniedException;
 import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -68,16 +69,14 @@ public final class SavedFlags {
             checkNotOverridden(wanted, withoutFlags(loader, request, file));
             return;
         }
-        Path real = file.toRealPath();
         // The ending of the name decides whether it is read as YAML.
-        Path fresh = Files.createTempFile(real.getParent(), ".", "." + file.getFileName());
-        try {
-            Files.writeString(fresh, after, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
-            checkNotOverridden(wanted, withoutFlags(loader, request, fresh));
-            copyPermissions(real, fresh);
-            Files.move(fresh, real, StandardCopyOption.ATOMIC_MOVE);
-        } finally {
-            Files.deleteIfExists(fresh);
+        try (var replacement = new FileReplacement(file.toRealPath(), "." + file.getFileName())) {
+            if (!replacement.write(after)) {
+                // With another owner, the service might no longer be able to read the file.
+                throw new AccessDeniedException(file.toString());
+            }
+            checkNotOverridden(wanted, withoutFlags(loader, request, replacement.draft()));
+            replacement.commit();
         }
     }
 
@@ -152,16 +151,6 @@ public final class SavedFlags {
         } else {
             ArrayNode list = JsonNodeFactory.instance.arrayNode();
             editor.set(path, (present.isTextual() ? list.add(present) : list).add(value));
-        }
-    }
-
-    private static void copyPermissions(Path from, Path to) throws IOException {
-        PosixFileAttributeView view = Files.getFileAttributeView(to, PosixFileAttributeView.class);
-        if (view != null) {
-            PosixFileAttributes attributes = Files.readAttributes(from, PosixFileAttributes.class);
-            view.setOwner(attributes.owner());
-            view.setGroup(attributes.group());
-            view.setPermissions(attributes.permissions());
         }
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.app.main.cli;
 
+import io.scrimplb.app.core.config.ApplicationDirectories;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.cli.CommandContext;
@@ -119,14 +120,11 @@ record ConfigSetCommand(CommandContext context) {
                 ? StateDirectory.usual().resolve(SavedStates.BACKEND_DIRECTORY)
                 : loaded.config().loadBalancer().tls().statePath().resolve(SavedStates.DIRECTORY);
         ApplicationDirectory own =
-                new ApplicationDirectory(state.resolve("apps.d"), AllowedDirs.ANY, backend.allowedUnits());
-        Optional<ApplicationDirectory> common = backend.applicationDirectory();
-        ObjectNode noSettings = JsonNodeFactory.instance.objectNode();
+                new ApplicationDirectory(state.resolve(ApplicationDirectories.PRIVATE_NAME), AllowedDirs.ANY, backend.allowedUnits());
+        var directories = new ApplicationDirectories(backend.applicationDirectory(), Optional.of(own));
         for (ApplicationFlag flag : flags) {
             String name = flag.toConfig().name();
-            if (common.flatMap(directory -> directory.find(name))
-                    .or(() -> own.find(name))
-                    .isPresent()) {
+            if (directories.find(name).isPresent()) {
                 continue;
             }
             if (backend.applications().stream().map(ApplicationDefinition::name).anyMatch(name::equals)) {
@@ -135,13 +133,7 @@ record ConfigSetCommand(CommandContext context) {
                         name + " is defined both by --app and in backend-config.applications; write the target and the"
                                 + " domains of the flag into the configuration file");
             }
-            ApplicationFile file = common.filter(directory -> Files.isWritable(directory.path()))
-                    .orElse(own)
-                    .create(name)
-                    .with(flag, noSettings);
-            if (!file.errors().isEmpty()) {
-                file = own.create(name).with(flag, noSettings);
-            }
+            ApplicationFile file = directories.create(flag, JsonNodeFactory.instance.objectNode());
             Files.createDirectories(file.directory().path());
             file.save();
         }

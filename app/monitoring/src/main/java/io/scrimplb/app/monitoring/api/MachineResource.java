@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.api;
 
+import io.scrimplb.app.routing.status.MemberEntry;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.api.MachineEntry;
 import io.scrimplb.app.core.config.SharedConfig;
@@ -111,12 +112,15 @@ public final class MachineResource implements Feature, MembershipEvents {
                             .add(application.name(), endpoint.address()));
         }
         Map<String, Instant> departures = fleet.departures();
+        Map<String, String> balancersByBackend = balancersByBackend(status.members());
         List<MachineEntry> machines = new ArrayList<>();
         for (MemberListing listing : access.directory().members()) {
             Optional<MemberStatus> member = listing.present().map(present -> members.get(present.id()));
             String host = member.map(MemberStatus::host).orElse(listing.name());
             String handle = member.map(MemberStatus::handle).orElse(host);
             boolean away = listing.present().isEmpty();
+            // The row of a tenant has its Revoke button, and that of a backend with an old secret has the warning.
+            boolean needsOwnRow = !listing.claims().isOperator() || !listing.hasPresentSecret();
             machines.add(new MachineEntry(
                     listing.name(),
                     listing.role(),
@@ -131,9 +135,19 @@ public final class MachineResource implements Feature, MembershipEvents {
                     shared.get().member(host, handle).name().toLowerCase(Locale.ROOT),
                     member.map(
                             present -> activity(present, offered.getOrDefault(handle, new Offered()), loadBalancers)),
-                    Optional.ofNullable(away ? departures.get(host) : null)));
+                    Optional.ofNullable(needsOwnRow ? null : balancersByBackend.get(handle)), Optional.ofNullable(away ? departures.get(host) : null)));
         }
         return JsonBinding.STANDARD.toTree(new MachineEntry.Listing(machines), MachineEntry.Listing.class);
+    }
+
+    /** Maps the name of each backend that is {@linkplain MemberEntry#backendBeside beside a load balancer} to that load balancer's name. */
+    private static Map<String, String> balancersByBackend(List<MemberStatus> members) {
+        List<MemberEntry> entries = members.stream().map(MemberEntry::of).toList();
+        Map<String, String> balancers = new HashMap<>();
+        for (MemberEntry entry : entries) {
+            entry.backendBeside(entries).ifPresent(backend -> balancers.put(backend.name(), entry.name()));
+        }
+        return balancers;
     }
 
     private MachineEntry.Activity activity(MemberStatus member, Offered offered, List<HostReport.Entry> loadBalancers) {

@@ -59,27 +59,9 @@ record StatusView(
                 list(all.path("unanswered"), JsonNode::asText));
     }
 
-    /**
-     * Returns the backend that shares its machine with a load balancer, so that both are shown as one. Empty unless that machine has
-     * exactly these two processes and the backend works normally.
-     */
+    /** As {@link MemberEntry#backendBeside}. The report of a backend lists each process separately. */
     Optional<MemberEntry> backendBeside(MemberEntry loadBalancer) {
-        List<MemberEntry> others = members.stream()
-                .filter(other -> !other.equals(loadBalancer) && other.host().equals(loadBalancer.host()))
-                .toList();
-        if (backend || loadBalancer.role() != Role.LOAD_BALANCER || others.size() != 1) {
-            return Optional.empty();
-        }
-        // Two machines may have the same name.
-        return Optional.of(others.get(0))
-                .filter(other -> other.role() == Role.BACKEND
-                        && other.state().equals(MemberStatus.Condition.CONFIRMED.label())
-                        && (ipAddress(other).equals(ipAddress(loadBalancer))
-                                || ipAddress(other).equals("127.0.0.1")));
-    }
-
-    private static String ipAddress(MemberEntry member) {
-        return member.address().replaceFirst(":[0-9]+$", "");
+        return backend ? Optional.empty() : loadBalancer.backendBeside(members);
     }
 
     /** Returns the members without the backends that are {@linkplain #backendBeside shown with a load balancer}. */

@@ -15,17 +15,9 @@ export const machineMark = machine => isOut(machine) ? 'paused' : { up: 'ok', aw
 
 const ipAddress = ({ address }) => address?.replace(/(?<=^[\d.]+|]):\d+$/, '');
 
-/** The backend on the machine of a load balancer, if that machine has only these two processes and the backend works normally. */
-function backendBeside(balancer, all) {
-  const [other, ...more] = all.filter(one => one !== balancer && one.host === balancer.host);
-  // Two machines may have the same name.
-  return balancer.role !== 'backend' && !more.length && other?.role === 'backend' && other.state === 'up' && !other.tenant
-    && [ipAddress(balancer), '127.0.0.1'].includes(ipAddress(other)) ? other : null;
-}
-
 /** The API lists processes. This merges a load balancer and the backend on its machine into one entry. */
 export function byMachine(all) {
-  const merged = all.map(one => backendBeside(one, all));
+  const merged = all.map(one => one.role === 'backend' ? null : all.find(other => one.member && other['shown-with'] === one.member));
   return all.map((one, index) => {
     const backend = merged[index], sum = key => (one[key] ?? 0) + (backend[key] ?? 0);
     return backend ? {

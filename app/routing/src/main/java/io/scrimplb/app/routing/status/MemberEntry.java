@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.status;
 
+import java.util.Optional;
+import java.util.List;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.membership.Role;
 
@@ -18,5 +20,28 @@ public record MemberEntry(String id, String name, String host, Role role, String
                 member.role(),
                 member.address(),
                 member.condition().label());
+    }
+
+    /**
+     * Returns the backend that shares its machine with this load balancer, so that both are shown as one. Empty unless that machine has
+     * exactly these two processes and the backend works normally.
+     */
+    public Optional<MemberEntry> backendBeside(List<MemberEntry> members) {
+        if (role != Role.LOAD_BALANCER) {
+            return Optional.empty();
+        }
+        List<MemberEntry> others = members.stream().filter(other -> !other.equals(this) && other.host.equals(host)).toList();
+        if (others.size() != 1) {
+            return Optional.empty();
+        }
+        // Two machines may have the same name.
+        return Optional.of(others.get(0))
+                .filter(other -> other.role == Role.BACKEND
+                        && other.state.equals(MemberStatus.Condition.CONFIRMED.label())
+                        && (other.ipAddress().equals(ipAddress()) || other.ipAddress().equals("127.0.0.1")));
+    }
+
+    private String ipAddress() {
+        return address.replaceFirst(":[0-9]+$", "");
     }
 }

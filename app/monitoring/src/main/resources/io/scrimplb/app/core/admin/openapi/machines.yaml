@@ -24,6 +24,7 @@ paths:
                         state: {enum: [up, old-secret, away]}
                         address: {type: string, description: Of its cluster port; missing if it is away}
                         member: {type: string, description: Its name in the status while it is present}
+                        shown-with: {type: string, description: "For a backend on the machine of a load balancer, the `member` of that load balancer"}
                         host: {type: string, description: Its name in the documents of members}
                         self: {type: boolean}
                         tenant: {type: boolean, description: Whether its token limits domains or ports}

@@ -1,0 +1,52 @@
+package io.scrimplb.app.core.config;
+
+import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
+import io.scrimplb.app.model.application.ApplicationVersion;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.nio.file.Files;
+import java.io.IOException;
+import java.util.Optional;
+/**
+ * Decides in which directory the file of an application is kept.
+ *
+ * <p>A new application goes to {@code application-config-dir} if possible. That directory may be missing or read-only, and its files may name
+ * only the {@code allowed-dirs}. For those cases a process has a private directory among its saved state.
+ *
+ * @param common the {@code application-config-dir}
+ * @param own the private directory; empty if the process has no state directory
+ */
+public record ApplicationDirectories(Optional<ApplicationDirectory> common, Optional<ApplicationDirectory> own) {
+    /** The name of the private directory. */
+    public static final String PRIVATE_NAME = "apps.d";
+
+    /** As {@link ApplicationDirectory#find}, in both directories. */
+    public Optional<ApplicationFile> find(String name) {
+        return common.flatMap(directory -> directory.find(name)).or(() -> own.flatMap(directory -> directory.find(name)));
+    }
+
+    /**
+     * Returns the file for a new application, as {@link ApplicationFile#with} makes it. It may have errors.
+     *
+     * @throws IOException if there is no directory for it
+     */
+    public ApplicationFile create(ApplicationFlag flag, ObjectNode settings) throws IOException, UneditableException {
+        ApplicationDirectory writable = common
+                .filter(directory -> Files.isDirectory(directory.path()) && Files.isWritable(directory.path()))
+                .or(() -> own)
+                .orElseThrow(() -> new IOException("this process has no state directory"));
+        String name = ApplicationVersion.nameIn(flag.name());
+        return privateIfNecessary(writable.create(name).with(flag, settings), name);
+    }
+
+    /** Returns a file in the private directory if the text is valid only there, and otherwise the file itself. */
+    public ApplicationFile privateIfNecessary(ApplicationFile file, String name) {
+        if (file.errors().isEmpty() || own.isEmpty()) {
+            return file;
+        }
+        ApplicationFile moved = own.get().create(name).withText(file.text());
+        boolean fits = moved.isComplete()
+                && moved.endpoints(name).size() == moved.applications().size();
+        return fits && !moved.applications().isEmpty() ? moved : file;
+    }
+
+}

@@ -1,0 +1,101 @@
+package io.scrimplb.app.core.config;
+
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.util.UUID;
+import java.util.Set;
+import java.nio.charset.StandardCharsets;
+import java.nio.channels.FileChannel;
+import java.nio.ByteBuffer;
+import java.io.IOException;
+import java.io.Closeable;
+/**
+ * Replaces a file that people also edit, so that it has either its old or its new text after a crash. The text is first written to a hidden
+ * draft in the same directory, which {@link #close} deletes unless it was committed. Not thread-safe.
+ */
+final class FileReplacement implements Closeable {
+    private final Path file;
+    private final Path draft;
+
+    /** @param suffix the end of the draft's name */
+    FileReplacement(Path file, String suffix) {
+        this.file = file;
+        this.draft = file.resolveSibling("." + UUID.randomUUID() + suffix);
+    }
+
+    Path draft() {
+        return draft;
+    }
+
+    /**
+     * Writes the draft with the permissions of the file. A new file is readable only by its owner and group, because it may contain secrets.
+     *
+     * @return false if the draft could not be given the owner and group of the file, and belongs to the user of this process
+     */
+    boolean write(String text) throws IOException {
+        // Others may write to the directory, and could replace the draft with a link.
+        PosixFileAttributeView view = Files.getFileAttributeView(draft, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
+        FileAttribute<?>[] onlyOwner = view == null
+                ? new FileAttribute<?>[0]
+                : new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))};
+        try (FileChannel out = FileChannel.open(draft, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), onlyOwner)) {
+            boolean keepsOwner = view == null || copyPermissions(view);
+            ByteBuffer bytes = StandardCharsets.UTF_8.encode(text);
+            while (bytes.hasRemaining()) {
+                out.write(bytes);
+            }
+            out.force(true);
+            return keepsOwner;
+        }
+    }
+
+    private boolean copyPermissions(PosixFileAttributeView to) throws IOException {
+        if (!Files.exists(file)) {
+            to.setPermissions(PosixFilePermissions.fromString("rw-r-----"));
+            return true;
+        }
+        PosixFileAttributes old = Files.readAttributes(file, PosixFileAttributes.class);
+        boolean keepsOwner = true;
+        try {
+            to.setGroup(old.group());
+            to.setOwner(old.owner());
+        } catch (IOException notPermitted) {
+            // Only root may give a file away.
+            keepsOwner = false;
+        }
+        to.setPermissions(old.permissions());
+        return keepsOwner;
+    }
+
+    /** Puts the draft in the place of the file. */
+    void commit() throws IOException {
+        Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+        syncDirectoryOf(file);
+    }
+
+    /** Deletes a file, if it exists, so that a crash does not bring it back. */
+    static void delete(Path file) throws IOException {
+        Files.deleteIfExists(file);
+        syncDirectoryOf(file);
+    }
+
+    private static void syncDirectoryOf(Path file) {
+        try (FileChannel names = FileChannel.open(file.resolveSibling("."), StandardOpenOption.READ)) {
+            names.force(true);
+        } catch (IOException unsupported) {
+            // Some systems cannot sync a directory. The change has been made all the same.
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        Files.deleteIfExists(draft);
+    }
+}
