@@ -236,7 +236,7 @@ check_former_flags() {
     "$(on server find /etc/scrimplb -mindepth 1 -printf '%P\n' | sort | xargs)"
   same "the file that had taken the place of a flag" "$application" "$(cat "$(config apps.d/hello.scrimp.json)")"
   same "the port of the flag that it had replaced" "" "$(on server ss -Hltn 'sport = 8703')"
-  has "the converted setting" "backend-config.docker.labels = [traefik]" "$(on server scrimp config show | tr A-Z a-z)"
+  has "the converted setting" "backend-config.docker.labels = [traefik]" "$(on server scrimp config show)"
   quietly on server sh -c 'scrimp remove former && scrimp remove elsewhere && scrimp remove behind && scrimp backend --no-docker'
   check_owners server
 }

@@ -726,6 +726,13 @@ class ApplicationCommandsTest {
     }
 
     @Test
+    void configShowSpellsTheChoicesInAListAsTheFileDoes() throws Exception {
+        configure("  docker: {labels: [traefik, virtual-host]}");
+
+        assertThat(scrimp("config", "show")).contains("docker.labels = [traefik, virtual-host]");
+    }
+
+    @Test
     void theFlagsOfALoadBalancerAreExplained() throws Exception {
         assertThat(scrimp("lb", "--docker", "--no-docker")).startsWith("2 ").contains("contradict each other");
         assertThat(scrimp("config", "show", "--acme", "me@example.com"))

@@ -144,6 +144,14 @@ public final class SchemaReader {
         return QuotedText.printable(type.equals(ScalarTypes.URL) ? ScalarTypes.withoutQuery(text) : text);
     }
 
+    private static String shown(List<Object> list) {
+        List<Object> elements = new ArrayList<>();
+        for (Object element : Values.expandPresets(list)) {
+            elements.add(element instanceof Enum<?> constant ? ConfigNames.of(constant) : element);
+        }
+        return elements.toString();
+    }
+
     private Optional<?> list(ListType<?> type, boolean secret, ConfigNode node, String path) {
         boolean scalars = type.element() instanceof ScalarType<?>;
         List<ConfigNode> elements;
@@ -172,7 +180,7 @@ public final class SchemaReader {
         if (scalars || elements.isEmpty()) {
             effective.add(new EffectiveValue(
                     path,
-                    secret ? QuotedText.MASK : Values.expandPresets(converted).toString(),
+                    secret ? QuotedText.MASK : shown(converted),
                     node.origin(),
                     secret ? converted.toString().hashCode() : 0));
         }
