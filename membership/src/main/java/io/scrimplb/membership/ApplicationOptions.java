@@ -25,7 +25,8 @@ public record ApplicationOptions(
         @Nullable Hsts hsts,
         @Nullable String settings,
         List<String> compatibleWith,
-        @Nullable Content content, String definedIn) {
+        @Nullable Content content,
+        String definedIn) {
     /** All defaults. */
     public static final ApplicationOptions NONE = new ApplicationOptions(null, null, null, null, List.of(), null, "");
 

@@ -111,7 +111,8 @@ public final class OwnAnnouncement {
         if (fitting(applications) == applications.size()) {
             return;
         }
-        applications.replaceAll(application -> application.withOptions(application.options().withDefinedIn("")));
+        applications.replaceAll(
+                application -> application.withOptions(application.options().withDefinedIn("")));
         int[] chars = applications.stream()
                 .map(application -> application.options().settings())
                 .mapToInt(settings -> settings == null ? 0 : SettingsSize.pageChars(settings))

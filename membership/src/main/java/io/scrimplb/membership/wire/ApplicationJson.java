@@ -156,7 +156,6 @@ final class ApplicationJson {
             definedIn = ApplicationRules.printable(definedIn, WireLimits.DEFINED_IN_CHARS);
         }
 
-
         static Options of(ApplicationOptions options) {
             BackendTls tls = options.backendTls();
             Content content = options.content();
@@ -170,7 +169,8 @@ final class ApplicationJson {
                     options.compatibleWith(),
                     content == null ? null : content.id(),
                     content == null ? List.of() : content.substitutes(),
-                    content == null ? null : content.rewrites(), options.definedIn());
+                    content == null ? null : content.rewrites(),
+                    options.definedIn());
         }
 
         ApplicationOptions toOptions() {
@@ -180,7 +180,8 @@ final class ApplicationJson {
                     hsts,
                     join("settings", settings, WireLimits.SETTINGS_PIECES),
                     compatibleWith,
-                    content == null ? null : new Content(content, substitutes, rewrites), definedIn);
+                    content == null ? null : new Content(content, substitutes, rewrites),
+                    definedIn);
         }
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.wire.WireCodec;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.membership.wire.WireMessage;
@@ -31,6 +32,19 @@ class OwnAnnouncementTest {
         assertThat(offer.current()).isEqualTo(announcement(2, "shop"));
         offer.announce(announcement(9, "cart"));
         assertThat(offer.current().revision()).isEqualTo(9);
+    }
+
+    @Test
+    void thePlacesOfDefinitionsPushNoApplicationOut() {
+        var ofTenant = new OwnAnnouncement(new WireCodec(), true);
+        ApplicationOptions options = ApplicationOptions.NONE.withDefinedIn("x".repeat(WireLimits.DEFINED_IN_CHARS));
+        List<Application> many = IntStream.range(0, 300)
+                .mapToObj(i -> Application.named("app" + i).withPort(80).withOptions(options))
+                .toList();
+
+        assertThat(ofTenant.announce(new Announcement(1, null, many)).problems())
+                .isEmpty();
+        assertThat(ofTenant.current().applications()).hasSameSizeAs(many);
     }
 
     @Test

@@ -653,11 +653,13 @@ class WireCodecTest {
                 .getBytes(StandardCharsets.UTF_8);
 
         assertThat(codec.decode(hostile, 0, hostile.length))
-                .isEqualTo(DecodedMessage.of(announcementDefinedIn("???" + "x".repeat(WireLimits.DEFINED_IN_CHARS - 4) + "…")));
+                .isEqualTo(DecodedMessage.of(
+                        announcementDefinedIn("???" + "x".repeat(WireLimits.DEFINED_IN_CHARS - 4) + "…")));
     }
 
     private static WireMessage announcementDefinedIn(String place) {
-        Application blog = Application.named("blog").withPort(80).withOptions(ApplicationOptions.NONE.withDefinedIn(place));
+        Application blog =
+                Application.named("blog").withPort(80).withOptions(ApplicationOptions.NONE.withDefinedIn(place));
         return new WireMessage.Announce(new Announcement(1, null, List.of(blog)));
     }
 }

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -97,6 +98,52 @@ class OneProcessIT {
         assertThat(get("zoo.test")).isEqualTo("127.0.0.1");
         assertThat(balancer.admin().endpoints("zoo")).containsExactly("127.0.0.1:" + port);
         assertThat(List.of(get("other.test"), get("broken.test"))).doesNotContain("127.0.0.2");
+    }
+
+    @Test
+    @Tag(Part.SCENARIOS)
+    void aLaterFileTakesTheRouteOfAContainerUnlessProtectionIsLostAndARestartChangesNothing() throws Exception {
+        String protection = "scrimp.filters=[{allow: 127.0.0.0/8}]";
+        engine.run(labelled("first", "open.test,kept.test"));
+        engine.run(labelled("second", "guarded.test", protection));
+        engine.run(labelled("third", "both.test", protection));
+        Site.Balancer balancer = balancer("load-balancer-config");
+        balancer.process().awaitLog("load balancer ready");
+        assertThat(add(balancer, "open=" + port + ",open.test@" + listenPort)).isOne();
+        assertThat(get("open.test")).isEqualTo("127.0.0.2");
+
+        writeApplication("guarded", "port: " + port);
+        writeApplication("open", "port: " + port);
+        writeApplication("both", "port: " + port + ", filters: [{allow: 127.0.0.1}]");
+        Waiting.until(
+                "the files are read", () -> !balancer.admin().endpoints("both").isEmpty());
+
+        assertWinners(balancer);
+        balancer.process().term();
+        balancer.process().awaitExit();
+        Site.Balancer restarted = balancer("load-balancer-config");
+        restarted.process().awaitLog("load balancer ready");
+        assertWinners(restarted);
+    }
+
+    private void assertWinners(Site.Balancer balancer) throws Exception {
+        assertThat(List.of(get("open.test"), get("both.test"))).containsOnly("127.0.0.1");
+        assertThat(List.of(get("guarded.test"), get("kept.test"))).containsOnly("127.0.0.2");
+        assertThat(add(balancer, "guarded=" + port))
+                .as("add for a file that is not served")
+                .isOne();
+        assertThat(add(
+                        balancer,
+                        "open",
+                        "--header=Process: " + balancer.process().pid()))
+                .isZero();
+    }
+
+    private int add(Site.Balancer balancer, String... arguments) throws Exception {
+        List<String> line =
+                new ArrayList<>(List.of("add", "--yes", "-c", balancer.file().toString()));
+        line.addAll(List.of(arguments));
+        return rig.scrimp(line.toArray(String[]::new)).start().awaitExit();
     }
 
     @Test

@@ -1,6 +1,5 @@
 package io.scrimplb.app.agent.announce;
 
-import java.util.ArrayList;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
@@ -26,6 +25,7 @@ import io.scrimplb.membership.MembershipEvents;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -290,8 +290,10 @@ public final class Announcer implements Feature, MembershipEvents {
         List<Application> described = new ArrayList<>();
         List<Application> located = new ArrayList<>();
         for (Application plain : next.applications()) {
-            Application application = plain.withOptions(plain.options().withDefinedIn(definedIn.getOrDefault(plain.name(), "")));
-            InetAddress place = addresses.areReachedDirectly(next.tunnel()) ? unusual.get(application.identity()) : null;
+            Application application =
+                    plain.withOptions(plain.options().withDefinedIn(definedIn.getOrDefault(plain.name(), "")));
+            InetAddress place =
+                    addresses.areReachedDirectly(next.tunnel()) ? unusual.get(application.identity()) : null;
             described.add(application);
             located.add(place == null ? application : application.withHost(place.getHostAddress()));
         }

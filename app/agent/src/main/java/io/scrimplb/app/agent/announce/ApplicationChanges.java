@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.announce;
 
-import io.scrimplb.app.agent.deploy.Deploys;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.agent.deploy.Deploys;
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationFile;
@@ -140,7 +140,11 @@ public final class ApplicationChanges implements MembershipEvents {
     private long lastNumber;
 
     ApplicationChanges(
-            ApplicationFiles files, Optional<Path> state, Announcer announcer, Deploys deploys, Supplier<Optional<Membership>> cluster) {
+            ApplicationFiles files,
+            Optional<Path> state,
+            Announcer announcer,
+            Deploys deploys,
+            Supplier<Optional<Membership>> cluster) {
         this.files = files;
         this.state = state;
         this.announcer = announcer;
@@ -228,7 +232,8 @@ public final class ApplicationChanges implements MembershipEvents {
             // The private directory has no allowed-dirs, so it must not get a path that the author of the file has
             // chosen.
             boolean mayMove = before.endpoints(name).stream().noneMatch(one -> keepsPath(one, flag));
-            return checked(new Change(name, before, mayMove ? files.directories().privateIfNecessary(after, name) : after, setsTarget));
+            return checked(new Change(
+                    name, before, mayMove ? files.directories().privateIfNecessary(after, name) : after, setsTarget));
         } catch (IOException e) {
             throw new RefusedException(IoErrorText.text(e));
         } catch (UneditableException e) {
@@ -329,8 +334,11 @@ public final class ApplicationChanges implements MembershipEvents {
             }
             Placement served = ask(Inquiry.Question.SERVING, named);
             // This comes last, because restoring the file would not bring the deploy back.
-            List<String> ofDeploy = change.setsTarget() ? deploys.returnToDefinition(named.name()).join() : List.of();
-            return withNotes(ofDeploy.isEmpty() ? served : ask(Inquiry.Question.SERVING, named), named.name(), ofDeploy);
+            List<String> ofDeploy = change.setsTarget()
+                    ? deploys.returnToDefinition(named.name()).join()
+                    : List.of();
+            return withNotes(
+                    ofDeploy.isEmpty() ? served : ask(Inquiry.Question.SERVING, named), named.name(), ofDeploy);
         } catch (RefusedException e) {
             if (changes) {
                 replace(change.after(), change.before(), change.name());

@@ -1,11 +1,10 @@
 package io.scrimplb.app.agent.announce;
 
-import io.scrimplb.app.core.config.ApplicationDirectories;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.AllowedDirs;
+import io.scrimplb.app.core.config.ApplicationDirectories;
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.ApplicationFile;
 import io.scrimplb.app.core.config.ApplicationFlag;
@@ -36,7 +35,6 @@ import org.slf4j.LoggerFactory;
  */
 final class ApplicationFiles implements ApplicationSource {
     private static final Logger log = LoggerFactory.getLogger(ApplicationFiles.class);
-
 
     /** The file in which {@code scrimp add} kept its arguments before it wrote application files. */
     private static final String FORMER_LIST = "applications.json";
@@ -69,7 +67,10 @@ final class ApplicationFiles implements ApplicationSource {
         this.configured = configured;
         this.state = state;
         this.own = state.map(files -> new DirectoryApplications(
-                new ApplicationDirectory(files.path(ApplicationDirectories.PRIVATE_NAME), AllowedDirs.ANY, allowedUnits), state, worker));
+                new ApplicationDirectory(
+                        files.path(ApplicationDirectories.PRIVATE_NAME), AllowedDirs.ANY, allowedUnits),
+                state,
+                worker));
     }
 
     @Override
@@ -148,7 +149,8 @@ final class ApplicationFiles implements ApplicationSource {
     }
 
     ApplicationDirectories directories() {
-        return new ApplicationDirectories(common.map(DirectoryApplications::directory), own.map(DirectoryApplications::directory));
+        return new ApplicationDirectories(
+                common.map(DirectoryApplications::directory), own.map(DirectoryApplications::directory));
     }
 
     /** Whether an application is defined in one of the two directories. Reads no file. */

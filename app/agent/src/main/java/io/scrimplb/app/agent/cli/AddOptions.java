@@ -30,7 +30,8 @@ final class AddOptions {
     private static final List<String> TARGETS = List.of("port", "application-port", "address", FILES);
 
     /** The order in which new filters are placed. An outsider is refused before being asked for a password, and both come before the rest. */
-    private static final List<String> FILTER_ORDER = List.of("allow", "deny", "rate-limit", "auth", "headers", "respond", "rewrite");
+    private static final List<String> FILTER_ORDER =
+            List.of("allow", "deny", "rate-limit", "auth", "headers", "respond", "rewrite");
 
     /** Where Debian, Fedora and Arch Linux put the socket of php-fpm. On Debian, the first is a link to that of the installed version. */
     private static final List<String> PHP_SOCKETS =
@@ -110,8 +111,8 @@ final class AddOptions {
 
     private void changeFilters(ArrayNode filters) throws IOException {
         if (!networks.get().isEmpty()) {
-            ArrayNode allowed = filter(filters, "allow", entry -> !entry.has("unless"))
-                    .putArray("allow");
+            ArrayNode allowed =
+                    filter(filters, "allow", entry -> !entry.has("unless")).putArray("allow");
             networks.get().stream()
                     .flatMap(value -> Stream.of(value.split(",", -1)))
                     .forEach(network -> allowed.add(network.strip()));
@@ -121,8 +122,8 @@ final class AddOptions {
             if (parts.length < 2) {
                 throw usage("--header needs 'NAME: VALUE', not " + QuotedText.quote(header));
             }
-            ObjectNode set = filter(filters, "headers", entry -> !entry.has("unless"))
-                    .withObject("/headers/response/set");
+            ObjectNode set =
+                    filter(filters, "headers", entry -> !entry.has("unless")).withObject("/headers/response/set");
             String name = parts[0].strip();
             set.properties()
                     .removeIf(old ->

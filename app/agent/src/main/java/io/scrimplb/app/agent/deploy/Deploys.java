@@ -223,7 +223,8 @@ public final class Deploys implements Feature, MembershipEvents {
                     CompletableFuture<Optional<String>> saved = records.remove(application);
                     publish(nanoTime.getAsLong());
                     return saved.thenApply(failure -> List.of("the target of its last deploy is no longer used"
-                            + failure.map(why -> ", but will be again after a restart: " + why).orElse("")));
+                            + failure.map(why -> ", but will be again after a restart: " + why)
+                                    .orElse("")));
                 })
                 .thenCompose(notes -> notes);
     }

@@ -108,8 +108,9 @@ public record LoadedConfig(
 
     private Stream<EffectiveValue> applicationNames() {
         return values.stream()
-                .filter(value -> value.path().startsWith("backend-config.applications[")
-                        && value.path().matches("[^]]+]\\.name"));
+                .filter(value -> value.path().endsWith("].name")
+                        && value.path().startsWith("backend-config.applications[")
+                        && value.path().indexOf(']') == value.path().lastIndexOf(']'));
     }
 
     /** The same with a change that also applies after each reload. */

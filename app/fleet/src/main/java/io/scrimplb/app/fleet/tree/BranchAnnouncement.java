@@ -347,6 +347,7 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
                         .orElse(null),
                 version.settings(),
                 version.compatibleWith(),
-                content, "");
+                content,
+                "");
     }
 }

@@ -1,8 +1,6 @@
 package io.scrimplb.app.main.cli;
 
-import io.scrimplb.app.core.config.ApplicationDirectories;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
@@ -10,6 +8,7 @@ import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.core.config.ApplicationDirectories;
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.ApplicationFile;
 import io.scrimplb.app.core.config.ApplicationFlag;
@@ -119,8 +118,8 @@ record ConfigSetCommand(CommandContext context) {
         Path state = role == Role.BACKEND
                 ? StateDirectory.usual().resolve(SavedStates.BACKEND_DIRECTORY)
                 : loaded.config().loadBalancer().tls().statePath().resolve(SavedStates.DIRECTORY);
-        ApplicationDirectory own =
-                new ApplicationDirectory(state.resolve(ApplicationDirectories.PRIVATE_NAME), AllowedDirs.ANY, backend.allowedUnits());
+        ApplicationDirectory own = new ApplicationDirectory(
+                state.resolve(ApplicationDirectories.PRIVATE_NAME), AllowedDirs.ANY, backend.allowedUnits());
         var directories = new ApplicationDirectories(backend.applicationDirectory(), Optional.of(own));
         for (ApplicationFlag flag : flags) {
             String name = flag.toConfig().name();

@@ -274,13 +274,15 @@ class ApplicationCommandsTest {
 
     @Test
     void theOrderOfTheOptionsMakesNoDifference() throws Exception {
-        List<String> options = List.of("--allow=127.0.0.1", "--header=A: b", "--redirect=example.com", "--strip-prefix");
+        List<String> options =
+                List.of("--allow=127.0.0.1", "--header=A: b", "--redirect=example.com", "--strip-prefix");
         assertThat(scrimp("add", "forward=" + wiki + ",forward.test/a")).startsWith("0 ");
         assertThat(scrimp("add", "reverse=" + wiki + ",reverse.test/a")).startsWith("0 ");
 
         for (int i = 0; i < options.size(); i++) {
             assertThat(scrimp("add", "-y", "forward", options.get(i))).startsWith("0 ");
-            assertThat(scrimp("add", "-y", "reverse", options.get(options.size() - 1 - i))).startsWith("0 ");
+            assertThat(scrimp("add", "-y", "reverse", options.get(options.size() - 1 - i)))
+                    .startsWith("0 ");
         }
 
         assertThat(apps.resolve("reverse.yaml"))
@@ -289,8 +291,10 @@ class ApplicationCommandsTest {
 
     @Test
     void onlyClientsWhoMayUseAnApplicationSeeItsMaintenancePage() throws Exception {
-        assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki", "--allow", "127.0.0.1")).startsWith("0 ");
-        await().until(() -> scrimp("maintenance", "wiki", "on", "--message", "Back soon").startsWith("0 "));
+        assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki", "--allow", "127.0.0.1"))
+                .startsWith("0 ");
+        await().until(() ->
+                scrimp("maintenance", "wiki", "on", "--message", "Back soon").startsWith("0 "));
         await().until(() -> get("/wiki").contains("Back soon"));
 
         assertThat(scrimp("add", "-y", "wiki", "--allow", "192.0.2.1")).startsWith("0 ");
@@ -509,7 +513,8 @@ class ApplicationCommandsTest {
     void commandsNameTheFileOnAnotherMachineAlsoAfterItIsRenamed() throws Exception {
         Path remote = Files.createDirectory(directory.resolve("remote"));
         Path far = Files.writeString(remote.resolve("far.yaml"), "{name: far, port: " + wiki + ", domains: b.test}");
-        Path www = Files.writeString(remote.resolve("www.yaml"), "{domains: c.test, filters: [{respond: {status: 308, location: /a}}]}");
+        Path www = Files.writeString(
+                remote.resolve("www.yaml"), "{domains: c.test, filters: [{respond: {status: 308, location: /a}}]}");
         backend("application-config-dir: " + remote);
 
         await().untilAsserted(() -> assertThat(scrimp("list")).contains("(" + far + ")", "(" + www + ")"));

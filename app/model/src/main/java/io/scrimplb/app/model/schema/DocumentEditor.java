@@ -1,6 +1,5 @@
 package io.scrimplb.app.model.schema;
 
-import java.util.Objects;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.core.JsonToken;
@@ -13,6 +12,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.StringJoiner;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -188,11 +188,18 @@ public final class DocumentEditor {
         int start = isBlock(list) ? text.lastIndexOf('-', next.start - 1) : next.start;
         int line = lineStart(start);
         String indent = text.substring(line, start);
-        String entry = isBlock(list) ? "- " + blockEntry(null, value, indent + INDENT, newline) : flowEntry(null, value, yaml) + ",";
-        while (line > 0 && ONLY_COMMENT.matcher(text.substring(lineStart(line - 1), line)).matches()) {
+        String entry = isBlock(list)
+                ? "- " + blockEntry(null, value, indent + INDENT, newline)
+                : flowEntry(null, value, yaml) + ",";
+        while (line > 0
+                && ONLY_COMMENT
+                        .matcher(text.substring(lineStart(line - 1), line))
+                        .matches()) {
             line = lineStart(line - 1);
         }
-        accept(indent.isBlank() ? inserted(text, line, indent + entry + newline) : inserted(text, start, entry + " "), expected);
+        accept(
+                indent.isBlank() ? inserted(text, line, indent + entry + newline) : inserted(text, start, entry + " "),
+                expected);
     }
 
     private @Nullable Span find(JsonPointer path) {
