@@ -33,6 +33,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** A load balancer with backends and applications, all in this process. The admin address asks for a token. */
 final class ConsoleCluster implements AutoCloseable {
@@ -45,11 +46,17 @@ final class ConsoleCluster implements AutoCloseable {
     private final URI admin;
 
     ConsoleCluster(Path directory) throws Exception {
+        this(directory, config -> {});
+    }
+
+    /** @param change adds to the configuration of the load balancer */
+    ConsoleCluster(Path directory, Consumer<ObjectNode> change) throws Exception {
         this.directory = directory;
         ObjectNode config = member().put("admin-token", TOKEN);
         config.put("admin-address", "127.0.0.1:0");
         config.putObject("load-balancer-config")
                 .put("state-dir", directory.resolve("state").toString());
+        change.accept(config);
         LoadBalancer balancer = LoadBalancer.start(
                 load(config, "lb", Role.LOAD_BALANCER),
                 new ListenDefaults(InetAddress.getLoopbackAddress(), port, ListenerTlsPolicy.HTTPS_PORT));

@@ -200,7 +200,9 @@ public final class SchemaReader {
                     ? scalar(scalarType, entry.value(), name)
                     : convert(type.value(), secret, entry.value(), name);
             read.ifPresent(value -> key.ifPresent(valid -> converted.put((String) valid, value)));
-            if (secret) {
+            // The schema cannot tell which of the user's names hold a credential, as a header may, so no value is
+            // shown.
+            if (secret || type.value() instanceof ScalarType<?>) {
                 effective.add(new EffectiveValue(
                         name,
                         QuotedText.MASK,

@@ -1,6 +1,7 @@
 // Every change shows its effect before it is made. A change of a document can be undone after.
 //
 // A change is a list of steps. Each is a request {method, path, body, query}, or has the name of a document in place of the path.
+// A step may have a summary, which the preview shows if the API names no effect.
 // A step that is a probe is never made; the preview only shows what it would take away.
 import { ApiError, documentPath, readDocument, refresh, send, withQuery } from './api.js';
 import { localTimes } from './format.js';
@@ -29,6 +30,7 @@ export function usePreview(plan, input) {
           const answer = await request(step, { 'dry-run': true });
           losses.push(...answer['takes-away'] ?? []);
           if (!step.probe) effects.push(...answer.effects.filter(line => !losses.includes(line)));
+          if (step.summary && !answer.effects.length) effects.push(step.summary);
         }
         show({ steps: steps?.filter(step => !step.probe), effects, losses });
       } catch (error) {

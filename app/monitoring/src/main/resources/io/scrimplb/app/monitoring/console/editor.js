@@ -63,7 +63,7 @@ const routeProbe = values => ({
 
 /** The step that writes the file of an application of this machine. It names only the keys that have changed, so the others keep their form. */
 function fileStep(values, start, hashOf) {
-  const step = body => ({ method: 'POST', path: 'local-applications', body });
+  const step = (body, summary) => ({ method: 'POST', path: 'local-applications', body, summary });
   if (!start.file) return step({ application: flagOf(values), settings: settingsOf(values, {}, hashOf) });
   const keysOf = fields => {
     const { domains, paths, protocol, 'listen-port': port } = routeOf(fields);
@@ -71,9 +71,10 @@ function fileStep(values, start, hashOf) {
   };
   const before = keysOf(start.values), target = values.target === start.values.target ? '' : values.target.trim();
   const changed = Object.entries(keysOf(values)).filter(([key, value]) => JSON.stringify(value) !== JSON.stringify(before[key]));
-  return (target || changed.length > 0) && step({
+  const parts = [...target ? ['the target'] : [], ...changed.map(([key]) => key)];
+  return parts.length > 0 && step({
     application: `${values.name}=${target}`, settings: Object.fromEntries(changed.map(([key, value]) => [key, value ?? null])), revision: start.file.revision,
-  });
+  }, `changes ${list(parts)} in ${start.file['defined-in']}`);
 }
 
 /** The steps that save the form. Protection comes first, so that the application is never public without it. */

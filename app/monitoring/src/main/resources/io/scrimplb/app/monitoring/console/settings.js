@@ -33,7 +33,7 @@ const EDITABLE = {
   respond: respond => hasOnly(respond, 'status', 'location') && Boolean(respond.location),
 };
 /** The filters in front of which a new one goes. */
-const BEFORE = { allow: ['auth', 'respond'], auth: ['respond'] };
+const BEFORE = { allow: ['auth', 'headers', 'respond', 'rewrite'], auth: ['respond'] };
 const editable = (filters, kind) => listOf(filters).find(filter => hasOnly(filter, kind) && filter[kind] && EDITABLE[kind](filter[kind]));
 
 function headerRows(headers = {}) {

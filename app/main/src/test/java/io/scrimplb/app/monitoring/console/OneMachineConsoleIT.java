@@ -1,0 +1,93 @@
+package io.scrimplb.app.monitoring.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.testing.Part;
+import io.scrimplb.testing.RefusingAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.openqa.selenium.Keys;
+
+/** The console of a single machine with one application file and a certificate, in a real browser. */
+@Tag(Part.BROWSERS)
+class OneMachineConsoleIT {
+    /** The key {@code timeouts.tunnel-idle} is about WebSockets, and not about the tunnel between machines. */
+    private static final String CLUSTER_TERMS = "(?i)\\b(member|cluster|announc|offer|tunnel(?!-idle))";
+
+    private static final String DIARY = """
+            # My diary.
+            port: %d
+            domains: diary.test # For now.
+            listen-port: %d
+            filters:
+              # No frames.
+              - headers: {response: {set: {X-Frame-Options: DENY}}}
+            """;
+
+    @TempDir
+    Path directory;
+
+    private final int httpsPort = RefusingAddress.portForLater();
+
+    @Test
+    void theApplicationPageShowsSettingsOriginAndCertificateAndAnEditKeepsTheComments() throws Exception {
+        Path file = Files.createDirectory(directory.resolve("apps.d")).resolve("diary.yaml");
+        try (ConsoleCluster machine = startMachine(file.getParent());
+                Browser browser = Browser.start()) {
+            String text = DIARY.formatted(machine.application(), httpsPort);
+            Files.writeString(file, text);
+            browser.open(machine.url());
+            browser.click("summary");
+            browser.type("[name=token]", ConsoleCluster.TOKEN);
+            browser.keys(Keys.ENTER);
+            assertShowsWithoutClusterTerms(browser, "#applications", "diary.test");
+
+            browser.open(machine.url() + "#/apps/diary");
+            browser.awaitText("#settings", "Defined in " + file);
+            browser.awaitText("#settings", "diary.test has a certificate until");
+            browser.press("Edit");
+            assertShowsWithoutClusterTerms(browser, ".effects", "Nothing changes");
+            browser.type("[name=allow]", "192.0.2.0/24");
+            browser.awaitNoLine(".effects", "Nothing changes.");
+            browser.press("Save");
+
+            browser.awaitText("#settings", "192.0.2.0/24");
+            browser.picture("one-machine");
+            assertThat(file).hasContent(text.replace("filters:\n", "filters:\n  - allow: [192.0.2.0/24]\n"));
+            assertThat(browser.text("#settings")).contains("filters[0].allow\n" + file, "X-Frame-Options");
+            browser.click("#settings summary");
+            assertShowsWithoutClusterTerms(browser, "#settings", "first-byte");
+            browser.click("nav a[href='#/machines']");
+            assertShowsWithoutClusterTerms(browser, "#machines", "This machine");
+
+            machine.join("blog", "1.0.0");
+            Browser.until("the backend shares the row of the load balancer", () -> {
+                String rows = browser.text("#machines");
+                return rows.contains("blog") && !rows.contains("Backend");
+            });
+        }
+    }
+
+    private static void assertShowsWithoutClusterTerms(Browser browser, String css, String text) {
+        browser.awaitText(css, text);
+        assertThat(browser.text("body")).doesNotContainPattern(CLUSTER_TERMS);
+    }
+
+    private ConsoleCluster startMachine(Path applications) throws Exception {
+        Path chain = directory.resolve("chain.pem");
+        Path key = directory.resolve("key.pem");
+        TestCertificateAuthority.root("Test CA").issue("diary.test").write(chain, key);
+        return new ConsoleCluster(directory, config -> {
+            config.putObject("backend-config").put("application-config-dir", applications.toString());
+            config.withArray("/load-balancer-config/allowed-listen-ports").add("1024-65535");
+            config.withArray("/load-balancer-config/certificates")
+                    .addObject()
+                    .put("chain", chain.toString())
+                    .put("key", key.toString());
+        });
+    }
+}
