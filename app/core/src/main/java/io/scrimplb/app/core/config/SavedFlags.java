@@ -18,12 +18,8 @@ import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.ValueOrigin;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFileAttributeView;
-import java.nio.file.attribute.PosixFileAttributes;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -68,16 +64,14 @@ public final class SavedFlags {
             checkNotOverridden(wanted, withoutFlags(loader, request, file));
             return;
         }
-        Path real = file.toRealPath();
         // The ending of the name decides whether it is read as YAML.
-        Path fresh = Files.createTempFile(real.getParent(), ".", "." + file.getFileName());
-        try {
-            Files.writeString(fresh, after, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
-            checkNotOverridden(wanted, withoutFlags(loader, request, fresh));
-            copyPermissions(real, fresh);
-            Files.move(fresh, real, StandardCopyOption.ATOMIC_MOVE);
-        } finally {
-            Files.deleteIfExists(fresh);
+        try (var replacement = new FileReplacement(file.toRealPath(), "." + file.getFileName())) {
+            if (!replacement.write(after)) {
+                // With another owner, the service might no longer be able to read the file.
+                throw new AccessDeniedException(file.toString());
+            }
+            checkNotOverridden(wanted, withoutFlags(loader, request, replacement.draft()));
+            replacement.commit();
         }
     }
 
@@ -152,16 +146,6 @@ public final class SavedFlags {
         } else {
             ArrayNode list = JsonNodeFactory.instance.arrayNode();
             editor.set(path, (present.isTextual() ? list.add(present) : list).add(value));
-        }
-    }
-
-    private static void copyPermissions(Path from, Path to) throws IOException {
-        PosixFileAttributeView view = Files.getFileAttributeView(to, PosixFileAttributeView.class);
-        if (view != null) {
-            PosixFileAttributes attributes = Files.readAttributes(from, PosixFileAttributes.class);
-            view.setOwner(attributes.owner());
-            view.setGroup(attributes.group());
-            view.setPermissions(attributes.permissions());
         }
     }
 

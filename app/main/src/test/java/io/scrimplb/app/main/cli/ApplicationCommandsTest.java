@@ -273,6 +273,36 @@ class ApplicationCommandsTest {
     }
 
     @Test
+    void theOrderOfTheOptionsMakesNoDifference() throws Exception {
+        List<String> options =
+                List.of("--allow=127.0.0.1", "--header=A: b", "--redirect=example.com", "--strip-prefix");
+        assertThat(scrimp("add", "forward=" + wiki + ",forward.test/a")).startsWith("0 ");
+        assertThat(scrimp("add", "reverse=" + wiki + ",reverse.test/a")).startsWith("0 ");
+
+        for (int i = 0; i < options.size(); i++) {
+            assertThat(scrimp("add", "-y", "forward", options.get(i))).startsWith("0 ");
+            assertThat(scrimp("add", "-y", "reverse", options.get(options.size() - 1 - i)))
+                    .startsWith("0 ");
+        }
+
+        assertThat(apps.resolve("reverse.yaml"))
+                .hasContent(Files.readString(apps.resolve("forward.yaml")).replace("forward", "reverse"));
+    }
+
+    @Test
+    void onlyClientsWhoMayUseAnApplicationSeeItsMaintenancePage() throws Exception {
+        assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki", "--allow", "127.0.0.1"))
+                .startsWith("0 ");
+        await().until(() ->
+                scrimp("maintenance", "wiki", "on", "--message", "Back soon").startsWith("0 "));
+        await().until(() -> get("/wiki").contains("Back soon"));
+
+        assertThat(scrimp("add", "-y", "wiki", "--allow", "192.0.2.1")).startsWith("0 ");
+
+        assertThat(get("/wiki")).doesNotContain("Back soon").isNotEqualTo("wiki");
+    }
+
+    @Test
     void aTargetTakesThePlaceOfARedirect() throws Exception {
         assertThat(scrimp("add", "wiki=a.test/wiki", "--redirect", "https://example.com"))
                 .startsWith("0 ");
@@ -480,6 +510,23 @@ class ApplicationCommandsTest {
     }
 
     @Test
+    void commandsNameTheFileOnAnotherMachineAlsoAfterItIsRenamed() throws Exception {
+        Path remote = Files.createDirectory(directory.resolve("remote"));
+        Path far = Files.writeString(remote.resolve("far.yaml"), "{name: far, port: " + wiki + ", domains: b.test}");
+        Path www = Files.writeString(
+                remote.resolve("www.yaml"), "{domains: c.test, filters: [{respond: {status: 308, location: /a}}]}");
+        backend("application-config-dir: " + remote);
+
+        await().untilAsserted(() -> assertThat(scrimp("list")).contains("(" + far + ")", "(" + www + ")"));
+        for (String command : List.of("show", "edit", "remove")) {
+            assertThat(scrimp(command, "far")).contains("far is defined in machine ", "(" + far + ")");
+        }
+
+        Path renamed = Files.move(far, remote.resolve("renamed.yaml"));
+        await().untilAsserted(() -> assertThat(scrimp("list")).contains("(" + renamed + ")"));
+    }
+
+    @Test
     void aBackupHasTheCertificateFilesAndNamesThoseThatItLeavesOut() throws Exception {
         Path chain = Files.writeString(directory.resolve("chain.pem"), "chain");
         Path key = Files.createSymbolicLink(directory.resolve("key.pem"), chain);
@@ -508,6 +555,22 @@ class ApplicationCommandsTest {
         assertThat(get("/page")).isEqualTo("site");
 
         await().until(() -> Files.exists(log) && Files.readString(log).contains("\"path\":\"/page\""));
+    }
+
+    @Test
+    void aTargetGivenToAddReplacesThatOfADeployEvenIfTheFileHasItAlready() throws Exception {
+        assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 ");
+        assertThat(scrimp("deploy", "wiki", "--to", "" + application("next"))).startsWith("0 ");
+        assertThat(scrimp("add", "wiki", "--header", "A: b")).startsWith("0 ");
+        assertThat(get("/wiki")).isEqualTo("next");
+
+        String output = scrimp("add", "wiki=" + wiki);
+
+        assertThat(get("/wiki")).isEqualTo("wiki");
+        assertThat(output).startsWith("0 ").contains("its last deploy is no longer used");
+        balancer.close();
+        startBalancer();
+        assertThat(get("/wiki")).isEqualTo("wiki");
     }
 
     @Test
@@ -665,6 +728,13 @@ class ApplicationCommandsTest {
 
         backend.close();
         assertThat(List.of(get("/wiki"), get("/wiki"), get("/wiki"))).containsOnly("wiki");
+    }
+
+    @Test
+    void configShowSpellsTheChoicesInAListAsTheFileDoes() throws Exception {
+        configure("  docker: {labels: [traefik, virtual-host]}");
+
+        assertThat(scrimp("config", "show")).contains("docker.labels = [traefik, virtual-host]");
     }
 
     @Test

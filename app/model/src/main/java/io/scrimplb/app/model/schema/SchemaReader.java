@@ -144,6 +144,14 @@ public final class SchemaReader {
         return QuotedText.printable(type.equals(ScalarTypes.URL) ? ScalarTypes.withoutQuery(text) : text);
     }
 
+    private static String shown(List<Object> list) {
+        List<Object> elements = new ArrayList<>();
+        for (Object element : Values.expandPresets(list)) {
+            elements.add(element instanceof Enum<?> constant ? ConfigNames.of(constant) : element);
+        }
+        return elements.toString();
+    }
+
     private Optional<?> list(ListType<?> type, boolean secret, ConfigNode node, String path) {
         boolean scalars = type.element() instanceof ScalarType<?>;
         List<ConfigNode> elements;
@@ -172,7 +180,7 @@ public final class SchemaReader {
         if (scalars || elements.isEmpty()) {
             effective.add(new EffectiveValue(
                     path,
-                    secret ? QuotedText.MASK : Values.expandPresets(converted).toString(),
+                    secret ? QuotedText.MASK : shown(converted),
                     node.origin(),
                     secret ? converted.toString().hashCode() : 0));
         }
@@ -192,7 +200,9 @@ public final class SchemaReader {
                     ? scalar(scalarType, entry.value(), name)
                     : convert(type.value(), secret, entry.value(), name);
             read.ifPresent(value -> key.ifPresent(valid -> converted.put((String) valid, value)));
-            if (secret) {
+            // The schema cannot tell which of the user's names hold a credential, as a header may, so no value is
+            // shown.
+            if (secret || type.value() instanceof ScalarType<?>) {
                 effective.add(new EffectiveValue(
                         name,
                         QuotedText.MASK,

@@ -47,6 +47,7 @@ record ApplicationCost(int loops) {
     long endpoint(Offer.Terms terms) {
         return endpoint()
                 + settings(terms.written())
+                + (long) terms.definedIn().length() * Character.BYTES
                 + tenant(terms.branch())
                 + (long) terms.connection().authorities().size() * AUTHORITY;
     }
@@ -67,6 +68,7 @@ record ApplicationCost(int loops) {
         return application()
                 + endpoint()
                 + settings(application.options().settings())
+                + (long) application.options().definedIn().length() * Character.BYTES
                 + tenant(application.branch())
                 + routes(application.domains(), application.paths());
     }

@@ -10,11 +10,14 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -112,10 +115,44 @@ final class OfferIntake {
         }
         fitting.refusal().ifPresent(refusal -> applications.refuse(source, refusal));
         List<ClosedPaths.Definition> definitions = definitions(source, announcement, rights);
+        putFilesBeforeContainers(source, byName, definitions);
         if (away) {
             applications.closed().defineAway(definitions, now);
         } else {
             applications.closed().define(source, definitions, now);
+        }
+    }
+
+    /**
+     * Gives the files of a source priority over its containers, as they have when the source starts. A protected container gives way only to
+     * a protected file. An open file becomes one of its {@link Rivals}, and so keeps waiting after a restart too.
+     */
+    private void putFilesBeforeContainers(
+            String source, Map<String, List<Application>> byName, List<ClosedPaths.Definition> definitions) {
+        Set<String> files = new HashSet<>();
+        Set<String> containers = new LinkedHashSet<>();
+        Set<String> withProtection = new HashSet<>();
+        for (ClosedPaths.Definition definition : definitions) {
+            String name = definition.name();
+            List<Application> endpoints = byName.get(name);
+            // The placeholder of a sleeping application does not say whether it stands for a container.
+            if (definition.readable() && endpoints != null && !endpoints.get(0).isStopped()) {
+                (definition.ofContainer() ? containers : files).add(name);
+                if (definition.closes()) {
+                    withProtection.add(name);
+                }
+            }
+        }
+        Set<String> protectedFiles = new HashSet<>(files);
+        protectedFiles.retainAll(withProtection);
+        for (String container : containers) {
+            Offer offer = applications.offer(source, container);
+            Set<String> preferred = withProtection.contains(container) ? protectedFiles : files;
+            if (offer != null && !preferred.isEmpty()) {
+                for (String host : offer.routes().hosts()) {
+                    applications.claims().giveWay(host, container, offer.rights(), preferred);
+                }
+            }
         }
     }
 

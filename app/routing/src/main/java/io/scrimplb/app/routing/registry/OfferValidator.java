@@ -395,6 +395,7 @@ final class OfferValidator {
                 source.equals(Offer.STATIC) ? "" : application.endpointName(),
                 content(application.options()),
                 container(application),
+                application.options().definedIn(),
                 null);
         boolean usable = connection.isPresent() && settings.isPresent() && pattern.isEmpty();
         return new Offer(
