@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -32,13 +33,29 @@ public final class UnixSockets {
     private static final String CHANGING =
             "files come and go in the directories above it; keep it directly in one of allowed-dirs";
 
+    /** Access to these sockets is equivalent to root, and a process that watches containers has it. */
+    private static final List<Path> ENGINES =
+            List.of(Path.of("/run/docker.sock"), Path.of("/var/run/docker.sock"), Path.of("/run/podman/podman.sock"));
+
     private UnixSockets() {}
 
     /** Returns a connected channel on which nothing has been sent. Does not wait for a server that is busy. */
     public static SocketChannel connect(Path socket, AllowedDirs allowed) throws IOException {
+        return connect(socket, allowed, ENGINES);
+    }
+
+    static SocketChannel connect(Path socket, AllowedDirs allowed, List<Path> engines) throws IOException {
         Instant begun = Instant.now();
-        Path real = allowed.only().isEmpty() ? socket : socket.toRealPath();
+        boolean reachesEngine = engines.stream().anyMatch(Files::isWritable);
+        Path real = allowed.only().isEmpty() && !reachesEngine ? socket : socket.toRealPath();
         Path base = allowed.base(real);
+        if (reachesEngine) {
+            refuseLinkToEngine(socket, real, engines);
+            if (real.equals(base)) {
+                // No allowed directory encloses the socket, so any part of its path could be swapped for such a link.
+                base = Objects.requireNonNull(real.getRoot());
+            }
+        }
         SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
         try {
             channel.configureBlocking(false);
@@ -53,6 +70,15 @@ public final class UnixSockets {
         } catch (IOException e) {
             channel.close();
             throw e;
+        }
+    }
+
+    /** An application can replace its own socket with a link, and must not publish the engine's API that way. */
+    private static void refuseLinkToEngine(Path socket, Path real, List<Path> engines) throws IOException {
+        for (Path engine : engines) {
+            if (!engines.contains(socket) && Files.exists(engine) && real.equals(engine.toRealPath())) {
+                throw new FileSystemException(null, null, "a link leads to the socket of the container engine");
+            }
         }
     }
 
@@ -101,6 +127,7 @@ public final class UnixSockets {
         try {
             Path real = socket.toRealPath();
             allowed.base(real);
+            refuseLinkToEngine(socket, real, ENGINES);
             real.getFileSystem().provider().checkAccess(real, AccessMode.WRITE);
             return Optional.empty();
         } catch (IOException e) {

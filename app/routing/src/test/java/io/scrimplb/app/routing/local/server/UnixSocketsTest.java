@@ -30,9 +30,18 @@ final class UnixSocketsTest {
     @ParameterizedTest
     @ValueSource(strings = {"run/s", "run"})
     void aLinkThatIsSwappedInForAMomentNeverLeadsOut(String swapped) throws Exception {
+        assertSwappedLinkIsRefused(swapped, AllowedDirs.of(List.of(directory.resolve("in"))), List.of());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"run/s", "run"})
+    void aLinkNeverLeadsToTheContainerEngineEvenWithoutAllowedDirs(String swapped) throws Exception {
+        assertSwappedLinkIsRefused(swapped, AllowedDirs.ANY, List.of(directory.resolve("out/run/s")));
+    }
+
+    private void assertSwappedLinkIsRefused(String swapped, AllowedDirs allowed, List<Path> engines) throws Exception {
         Path inside = directory.resolve("in");
         Path outside = directory.resolve("out");
-        AllowedDirs allowed = AllowedDirs.of(List.of(inside));
         Path socket = inside.resolve("run/s");
         try (ServerSocketChannel own = listen(socket);
                 ServerSocketChannel foreign = listen(outside.resolve("run/s"))) {
@@ -51,7 +60,7 @@ final class UnixSocketsTest {
             });
             try {
                 for (int i = 0; i < ATTEMPTS; i++) {
-                    boolean connected = connects(socket, allowed);
+                    boolean connected = connects(socket, allowed, engines);
                     wasReached(own);
                     assertThat(wasReached(foreign) && connected)
                             .as("attempt %d leads out", i)
@@ -62,7 +71,7 @@ final class UnixSocketsTest {
                 attacker.get();
             }
 
-            await().until(() -> connects(socket, allowed));
+            await().until(() -> connects(socket, allowed, engines));
         }
     }
 
@@ -73,9 +82,9 @@ final class UnixSocketsTest {
         return server;
     }
 
-    private static boolean connects(Path socket, AllowedDirs allowed) {
+    private static boolean connects(Path socket, AllowedDirs allowed, List<Path> engines) {
         try {
-            UnixSockets.connect(socket, allowed).close();
+            UnixSockets.connect(socket, allowed, engines).close();
             return true;
         } catch (IOException refused) {
             return false;
