@@ -69,6 +69,8 @@ check_one_command() {
   has "sudo scrimp lb --docker" "equivalent to root; 'sudo scrimp lb --no-docker'" \
     "$(as_admin host sudo scrimp lb --docker --acme me@example.com 2>&1)"
   on host sh -ec 'mkdir -p /var/www/shop; echo "<?php echo 6 * 7;" >/var/www/shop/index.php'
+  quietly as_admin host sudo scrimp add --php --help
+  [[ $(on host id -nG scrimplb) != *www-data* ]] || fail "--help has granted the group of php-fpm"
   quietly as_admin host sudo scrimp add shop=/var/www/shop,shop.example.com --php
   quietly on host test -f /etc/scrimplb/apps.d/shop.yaml
   quietly as_admin host sudo scrimp validate
@@ -131,6 +133,14 @@ check_docker_reboot() {
   check_all_sites "after a reboot in which Docker starts last"
 }
 
+check_groups_for_sockets() {
+  local socket
+  for socket in /run/proxy.sock=0 /run/docker.sock=1 /srv/proxy/run/docker.sock=0 /var/run/docker.sock=1; do
+    quietly on host env "DOCKER_HOST=unix://${socket%=*}" /usr/libexec/scrimplb/prepare-unit lb
+    same "memberships in the group docker with ${socket%=*}" "${socket#*=}" "$(on host id -nG scrimplb | grep -cw docker || true)"
+  done
+}
+
 check_withdrawal() {
   has "a second reader" "sudo scrimp lb --no-docker" "$(as_admin host sudo scrimp backend --docker 2>&1 || true)"
   same "the backend after this refusal" "inactive scrimplb-backend scrimplb-config" \
@@ -150,6 +160,7 @@ check_withdrawal() {
   quietly on host scrimp config set lb --docker
   quietly on host systemctl reload scrimplb
   has_socket || fail "the key does not grant the socket at a reload"
+  check_groups_for_sockets
   echo DOCKER_HOST=tcp://127.0.0.1:2375 >>"$work/host/root/etc/scrimplb/environment.lb"
   quietly on host systemctl reload scrimplb
   ! has_socket || fail "the load balancer has the socket although it uses a socket proxy"

@@ -72,6 +72,25 @@ check_second_machine() {
 
 has_endpoint() { on server scrimp status | grep "$1" && prints Hello get --header "Host: $1.test" "$site/"; }
 
+# A compromised load balancer must not set variables of the backend's unit, which also runs commands as root.
+check_forged_invitation() {
+  local name
+  name=$(local_backend)
+  install -D /dev/stdin "$work/server/root/opt/forged/scrimp" <<'END'
+#!/bin/sh
+case $1 in
+  invite) printf 'scrimp backend --join scrimp-invite-x\nLD_PRELOAD=/var/lib/scrimplb/evil.so\n' ;;
+  revoke) ;;
+  *) exec /usr/bin/scrimp "$@" ;;
+esac
+END
+  has "a forged invitation" "invalid characters" \
+    "$(on server env PATH=/opt/forged:/usr/bin /usr/libexec/scrimplb/invite-backend fetch 2>&1 || true)"
+  quietly on server test ! -e /run/scrimplb-backend.invitation
+  on server rm -r /opt/forged
+  on server runuser --user scrimplb -- sh -c "echo $name >/var/lib/scrimplb/local-backend"
+}
+
 check_lost_state() {
   local before
   # The load balancer serves apps.d by itself, so only this application shows that the backend is in the cluster.
@@ -83,6 +102,7 @@ check_lost_state() {
   before=$(local_backend)
   on server systemctl stop scrimplb-backend
   on server rm -r /var/lib/scrimplb-backend
+  check_forged_invitation
   quietly on server systemctl start scrimplb-backend
   await "an answer of a backend that has lost its state" prints Hello get "$site:8500/"
   [[ $(on server scrimp members) != *"$before"* ]] || fail "the lost credential still counts"

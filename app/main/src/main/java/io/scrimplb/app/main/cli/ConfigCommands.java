@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 
 /** {@code scrimp validate} and {@code scrimp config}. */
 record ConfigCommands(CommandContext context) {
@@ -76,9 +77,17 @@ record ConfigCommands(CommandContext context) {
                 .withAcme()
                 .withDocker()
                 .withAdminAddress();
+        OptionSpec query =
+                OptionSpec.builder("--query").hidden(true).type(String.class).build();
+        spec.addOption(query);
         return CommandSpecs.runs(spec, () -> {
             LoadedConfig config = context.loader().load(flags.request(Optional.empty()));
             PrintWriter out = context.out();
+            Optional<String> asked = CommandSpecs.value(query);
+            if (asked.isPresent()) {
+                out.println(new PackageQuery(config).answer(asked.get()));
+                return ExitCode.OK;
+            }
             out.println(
                     config.file().map(path -> "# file: " + path).orElse("# no file: defaults, environment and flags"));
             for (EffectiveValue value : config.values()) {

@@ -25,6 +25,25 @@ class ConfigSetCommandTest {
     private final StringWriter err = new StringWriter();
     private Path file;
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {}                                                            | lb-engine            | off
+            {load-balancer-config: {docker: true}}                        | lb-engine            | default
+            {load-balancer-config: {docker: "True"}}                      | lb-engine            | default
+            {load-balancer-config: {docker: true}}                        | backend-engine       | off
+            {backend-config: {docker: {socket: "unix:/run/a b.sock"}}}    | backend-engine       | unix:/run/a b.sock
+            {backend-config: {docker: {enabled: false, socket: /a.sock}}} | backend-engine       | off
+            {}                                                            | has-cluster-settings | false
+            {provider: manual, provider-config: {addresses: [10.0.0.1]}}  | has-cluster-settings | true
+            """)
+    void answersThePackageScriptsWithASingleValue(String text, String query, String answer) throws IOException {
+        write("scrimp.yaml", text);
+
+        assertThat(run("config show --query " + query)).as(err.toString()).isZero();
+
+        assertThat(out.toString().lines()).containsExactly(answer);
+    }
+
     @Test
     void savesFlagsWhereConfigShowSeesThemAndKeepsCommentsAndPermissions() throws IOException {
         write("scrimp.json", """

@@ -1,0 +1,42 @@
+package io.scrimplb.app.main.cli;
+
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.model.schema.EffectiveValue;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Answers {@code scrimp config show --query NAME} for the scripts in {@code app/dist/systemd}. Each answer is a single value, so the scripts
+ * do not depend on the output for people.
+ */
+record PackageQuery(LoadedConfig config) {
+    String answer(String name) {
+        return switch (name) {
+            case "lb-engine" -> engine("load-balancer-config");
+            case "backend-engine" -> engine("backend-config");
+            case "has-cluster-settings" ->
+                String.valueOf(Stream.of("provider", "cluster-secret", "join-token", "invitation")
+                        .anyMatch(config::isSet));
+            default -> throw new CommandFailure(ExitCode.USAGE, "unknown query: " + name);
+        };
+    }
+
+    /** Returns {@code off} if the role watches no containers. Otherwise returns its socket, or {@code default} if none is configured. */
+    private String engine(String section) {
+        return configured(section + ".docker.enabled")
+                        .filter(Boolean::parseBoolean)
+                        .isPresent()
+                ? configured(section + ".docker.socket").orElse("default")
+                : "off";
+    }
+
+    private Optional<String> configured(String path) {
+        return config.values().stream()
+                .filter(value -> value.path().equals(path))
+                .map(EffectiveValue::text)
+                .filter(text -> !text.equals(EffectiveValue.NOT_SET))
+                .findFirst();
+    }
+}
