@@ -152,6 +152,7 @@ check_withdrawal() {
 
   quietly as_admin host sudo scrimp backend --docker
   await "a container of the separate backend" prints Hello visit site1.example.com
+  await "one machine in the status" on host sh -c 'scrimp status | grep "load balancer, backend"'
   same "the PHP site beside a backend" 42 "$(visit shop.example.com)"
   has "a second reader" "sudo scrimp backend --no-docker" "$(as_admin host sudo scrimp lb --docker 2>&1 || true)"
   ! has_socket || fail "a refused --docker has granted the socket"

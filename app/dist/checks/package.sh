@@ -220,18 +220,23 @@ check_upgrade() {
   say "an upgrade keeps the edited file; if that is wrong, the old processes go on"
 }
 
+start_time() { on server cut -d ' ' -f 22 "/proc/$(property "$1" MainPID)/stat"; }
+
 # An earlier package kept the flags of the services in files of their own.
 check_former_flags() {
   local output application
   application=$(cat "$(config apps.d/hello.scrimp.json)")
   echo 'ARGUMENTS=--app=hello=9 --app=former=8081@8701 --app=elsewhere=/usr/share/doc/scrimplb@8704' >"$(config arguments.lb)"
   echo 'ARGUMENTS=--app=hello=9@8703 --app=behind=8081@8702 --docker=traefik' >"$(config arguments.backend)"
+  on server rm /run/scrimplb-backend.only-containers
   start_load internet "$site/"
   output=$(on server apt-get install -y --reinstall /home/admin/newer.deb 2>&1) || fail "the upgrade: $output"
   await "the former flag of the load balancer" prints Hello get "$site:8701/"
   await "the former flag of the backend" prints Hello get "$site:8702/"
   await "the former flag for a directory outside allowed-dirs" get "$site:8704/README.md"
   end_load "an upgrade that converts flags"
+  (($(start_time scrimplb) < $(start_time scrimplb-backend))) \
+    || fail "the backend has restarted while the earlier load balancer needed its tunnel"
   same "files in /etc/scrimplb" "apps.d apps.d/former.yaml apps.d/hello.scrimp.json scrimp.json" \
     "$(on server find /etc/scrimplb -mindepth 1 -printf '%P\n' | sort | xargs)"
   same "the file that had taken the place of a flag" "$application" "$(cat "$(config apps.d/hello.scrimp.json)")"

@@ -148,6 +148,18 @@ public final class ClusterIdentity {
         return saved.name().isEmpty() ? ClusterSetup.hostName() : saved.name();
     }
 
+    /**
+     * Returns whether a member's name suggests that it runs on a host. That is the host name itself, or the unique name that the package's
+     * script {@code invite-backend} derives from it. A name proves nothing, so callers must also compare addresses.
+     */
+    public static boolean isNamedAfter(String member, String host) {
+        String shortName = host.split("\\.", 2)[0];
+        String prefix = shortName.substring(0, Math.min(shortName.length(), 40)) + "-backend-";
+        return member.equals(host)
+                || (member.startsWith(prefix)
+                        && member.substring(prefix.length()).matches("[0-9a-f]{4}"));
+    }
+
     /** The id by which a load balancer is revoked; empty for a backend. */
     public String machineId() {
         return saved.key().map(MachineKey::id).orElse("");

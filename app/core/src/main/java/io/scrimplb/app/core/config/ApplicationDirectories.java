@@ -1,11 +1,12 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
-import io.scrimplb.app.model.application.ApplicationVersion;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.nio.file.Files;
+import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.Optional;
+
 /**
  * Decides in which directory the file of an application is kept.
  *
@@ -21,7 +22,8 @@ public record ApplicationDirectories(Optional<ApplicationDirectory> common, Opti
 
     /** As {@link ApplicationDirectory#find}, in both directories. */
     public Optional<ApplicationFile> find(String name) {
-        return common.flatMap(directory -> directory.find(name)).or(() -> own.flatMap(directory -> directory.find(name)));
+        return common.flatMap(directory -> directory.find(name))
+                .or(() -> own.flatMap(directory -> directory.find(name)));
     }
 
     /**
@@ -30,8 +32,8 @@ public record ApplicationDirectories(Optional<ApplicationDirectory> common, Opti
      * @throws IOException if there is no directory for it
      */
     public ApplicationFile create(ApplicationFlag flag, ObjectNode settings) throws IOException, UneditableException {
-        ApplicationDirectory writable = common
-                .filter(directory -> Files.isDirectory(directory.path()) && Files.isWritable(directory.path()))
+        ApplicationDirectory writable = common.filter(
+                        directory -> Files.isDirectory(directory.path()) && Files.isWritable(directory.path()))
                 .or(() -> own)
                 .orElseThrow(() -> new IOException("this process has no state directory"));
         String name = ApplicationVersion.nameIn(flag.name());
@@ -48,5 +50,4 @@ public record ApplicationDirectories(Optional<ApplicationDirectory> common, Opti
                 && moved.endpoints(name).size() == moved.applications().size();
         return fits && !moved.applications().isEmpty() ? moved : file;
     }
-
 }

@@ -221,7 +221,8 @@ final class ApplicationSchema {
                         .orElse(null),
                 settings(values),
                 values.need(RolloutSchema.COMPATIBLE_WITH),
-                null, "");
+                null,
+                "");
     }
 
     /** The settings as they are announced. An application with files is compressed unless it says otherwise. */

@@ -1,6 +1,5 @@
 package io.scrimplb.app.monitoring.api;
 
-import io.scrimplb.app.routing.status.MemberEntry;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.api.MachineEntry;
 import io.scrimplb.app.core.config.SharedConfig;
@@ -16,6 +15,7 @@ import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.app.routing.traffic.TrafficStats;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Announcement;
@@ -135,7 +135,8 @@ public final class MachineResource implements Feature, MembershipEvents {
                     shared.get().member(host, handle).name().toLowerCase(Locale.ROOT),
                     member.map(
                             present -> activity(present, offered.getOrDefault(handle, new Offered()), loadBalancers)),
-                    Optional.ofNullable(needsOwnRow ? null : balancersByBackend.get(handle)), Optional.ofNullable(away ? departures.get(host) : null)));
+                    Optional.ofNullable(needsOwnRow ? null : balancersByBackend.get(handle)),
+                    Optional.ofNullable(away ? departures.get(host) : null)));
         }
         return JsonBinding.STANDARD.toTree(new MachineEntry.Listing(machines), MachineEntry.Listing.class);
     }

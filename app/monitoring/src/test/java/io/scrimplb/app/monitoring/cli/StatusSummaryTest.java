@@ -73,6 +73,15 @@ class StatusSummaryTest {
         assertThat(viewOf(namesake, balancer).machines()).containsExactly(namesake, balancer);
     }
 
+    @Test
+    void theBackendThatThePackageInvitesIsShownWithItsLoadBalancer() {
+        MemberEntry balancer =
+                new MemberEntry("a", "a", "vps.example.com", Role.LOAD_BALANCER, "10.0.0.1:9999", "present");
+        MemberEntry beside = new MemberEntry("b", "b", "vps-backend-3c4b", Role.BACKEND, "10.0.0.1:10000", "confirmed");
+
+        assertThat(viewOf(beside, balancer).machines()).containsExactly(balancer);
+    }
+
     private static StatusView viewOf(MemberEntry... members) {
         return new StatusView(false, List.of(app("blog", 100, "")), List.of(members), List.of(), List.of());
     }

@@ -46,7 +46,8 @@ record ApplicationCost(int loops) {
     /** An endpoint with its settings. */
     long endpoint(Offer.Terms terms) {
         return endpoint()
-                + settings(terms.written()) + (long) terms.definedIn().length() * Character.BYTES
+                + settings(terms.written())
+                + (long) terms.definedIn().length() * Character.BYTES
                 + tenant(terms.branch())
                 + (long) terms.connection().authorities().size() * AUTHORITY;
     }
@@ -67,7 +68,8 @@ record ApplicationCost(int loops) {
         return application()
                 + endpoint()
                 + settings(application.options().settings())
-                + (long) application.options().definedIn().length() * Character.BYTES + tenant(application.branch())
+                + (long) application.options().definedIn().length() * Character.BYTES
+                + tenant(application.branch())
                 + routes(application.domains(), application.paths());
     }
 

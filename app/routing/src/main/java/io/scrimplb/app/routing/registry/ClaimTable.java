@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.membership.Claims;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.membership.Claims;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -106,7 +106,9 @@ final class ClaimTable {
     void giveWay(String host, String application, Claims owner, Set<String> preferred) {
         for (RouteClaim claim : at(host)) {
             Claimant claimant = claim.claimant();
-            if (!claimant.application().equals(application) || !claimant.rights().equals(owner) || claimant.rank().remembered()) {
+            if (!claimant.application().equals(application)
+                    || !claimant.rights().equals(owner)
+                    || claimant.rank().remembered()) {
                 continue;
             }
             List<String> kept = claim.paths();
@@ -318,6 +320,4 @@ final class ClaimTable {
         }
         return null;
     }
-
-
 }

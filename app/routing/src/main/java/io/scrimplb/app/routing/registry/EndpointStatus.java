@@ -97,7 +97,15 @@ public record EndpointStatus(
     /** The same with the directory or socket that is served at its port. */
     public EndpointStatus serving(String target) {
         return new EndpointStatus(
-                member, address, weight, version, suspected, inFlight, facts, name, new Origin(machine(), target, origin.definedIn()));
+                member,
+                address,
+                weight,
+                version,
+                suspected,
+                inFlight,
+                facts,
+                name,
+                new Origin(machine(), target, origin.definedIn()));
     }
 
     /** The same for an endpoint at which nothing listens, although the proxy has not noticed it. */

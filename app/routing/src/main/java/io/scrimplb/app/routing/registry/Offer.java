@@ -217,7 +217,8 @@ record Offer(
             @Nullable Branch branch,
             String endpointName,
             Optional<LocalContent> content,
-            @Nullable Container container, String definedIn,
+            @Nullable Container container,
+            String definedIn,
             @Nullable String definitionHash) {
         private static final String CONNECTION = "backend-tls, proxy-protocol or hsts";
 
@@ -233,7 +234,8 @@ record Offer(
                     branch,
                     endpointName,
                     content,
-                    container, definedIn,
+                    container,
+                    definedIn,
                     hash);
         }
 

@@ -1,8 +1,5 @@
 package io.scrimplb.app.routing.registry;
 
-import java.util.LinkedHashSet;
-import java.util.HashSet;
-import java.util.Set;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Branch;
@@ -13,11 +10,14 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -127,7 +127,8 @@ final class OfferIntake {
      * Gives the files of a source priority over its containers, as they have when the source starts. A protected container gives way only to
      * a protected file. An open file becomes one of its {@link Rivals}, and so keeps waiting after a restart too.
      */
-    private void putFilesBeforeContainers(String source, Map<String, List<Application>> byName, List<ClosedPaths.Definition> definitions) {
+    private void putFilesBeforeContainers(
+            String source, Map<String, List<Application>> byName, List<ClosedPaths.Definition> definitions) {
         Set<String> files = new HashSet<>();
         Set<String> containers = new LinkedHashSet<>();
         Set<String> withProtection = new HashSet<>();

@@ -394,7 +394,8 @@ final class OfferValidator {
                 branch,
                 source.equals(Offer.STATIC) ? "" : application.endpointName(),
                 content(application.options()),
-                container(application), application.options().definedIn(),
+                container(application),
+                application.options().definedIn(),
                 null);
         boolean usable = connection.isPresent() && settings.isPresent() && pattern.isEmpty();
         return new Offer(

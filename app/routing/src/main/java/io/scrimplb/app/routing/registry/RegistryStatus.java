@@ -115,7 +115,15 @@ public record RegistryStatus(
             String definedIn = offer.terms().definedIn();
             if (offer.onlyResponds()) {
                 endpoints.add(new EndpointStatus(
-                        offer.source(), EndpointStatus.RESPONDS, offer.terms().weight(), null, false, 0, Map.of(), "", EndpointStatus.Origin.NONE.withDefinedIn(definedIn)));
+                        offer.source(),
+                        EndpointStatus.RESPONDS,
+                        offer.terms().weight(),
+                        null,
+                        false,
+                        0,
+                        Map.of(),
+                        "",
+                        EndpointStatus.Origin.NONE.withDefinedIn(definedIn)));
             }
             for (InetSocketAddress endpoint : offer.endpoints()) {
                 endpoints.add(new EndpointStatus(
@@ -127,7 +135,8 @@ public record RegistryStatus(
                         0,
                         Map.of(),
                         name.equals(Integer.toString(endpoint.getPort())) ? "" : name,
-                        origins.getOrDefault(offer.source(), EndpointStatus.Origin.NONE).withDefinedIn(definedIn)));
+                        origins.getOrDefault(offer.source(), EndpointStatus.Origin.NONE)
+                                .withDefinedIn(definedIn)));
             }
         }
         endpoints.sort(Comparator.comparing(EndpointStatus::member).thenComparing(EndpointStatus::address));

@@ -1,9 +1,10 @@
 package io.scrimplb.app.routing.status;
 
-import java.util.Optional;
-import java.util.List;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.membership.Role;
+import java.util.List;
+import java.util.Optional;
 
 /**
  * A member as the API lists it.
@@ -30,7 +31,9 @@ public record MemberEntry(String id, String name, String host, Role role, String
         if (role != Role.LOAD_BALANCER) {
             return Optional.empty();
         }
-        List<MemberEntry> others = members.stream().filter(other -> !other.equals(this) && other.host.equals(host)).toList();
+        List<MemberEntry> others = members.stream()
+                .filter(other -> !other.equals(this) && ClusterIdentity.isNamedAfter(other.host, host))
+                .toList();
         if (others.size() != 1) {
             return Optional.empty();
         }
@@ -38,7 +41,8 @@ public record MemberEntry(String id, String name, String host, Role role, String
         return Optional.of(others.get(0))
                 .filter(other -> other.role == Role.BACKEND
                         && other.state.equals(MemberStatus.Condition.CONFIRMED.label())
-                        && (other.ipAddress().equals(ipAddress()) || other.ipAddress().equals("127.0.0.1")));
+                        && (other.ipAddress().equals(ipAddress())
+                                || other.ipAddress().equals("127.0.0.1")));
     }
 
     private String ipAddress() {

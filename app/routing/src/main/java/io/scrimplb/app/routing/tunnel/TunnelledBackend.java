@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.tunnel;
 
+import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
@@ -69,7 +70,9 @@ final class TunnelledBackend {
         announcement = next;
         facts = nextFacts;
         direct = findDirectAddress();
-        sharedNetworks = isOperatorOnThisHost() && member.name().equals(ownMachine) ? findSharedNetworks() : Set.of();
+        sharedNetworks = isOperatorOnThisHost() && ClusterIdentity.isNamedAfter(member.name(), ownMachine)
+                ? findSharedNetworks()
+                : Set.of();
         Set<Ways> candidates = new LinkedHashSet<>();
         next.applications().forEach(one -> ways(one).ifPresent(candidates::add));
         path.endpoints(candidates);
