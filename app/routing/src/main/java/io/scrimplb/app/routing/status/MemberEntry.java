@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.status;
 
+import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.membership.Role;
 import java.util.List;
@@ -31,7 +32,7 @@ public record MemberEntry(String id, String name, String host, Role role, String
             return Optional.empty();
         }
         List<MemberEntry> others = members.stream()
-                .filter(other -> !other.equals(this) && other.host.equals(host))
+                .filter(other -> !other.equals(this) && ClusterIdentity.isNamedAfter(other.host, host))
                 .toList();
         if (others.size() != 1) {
             return Optional.empty();
