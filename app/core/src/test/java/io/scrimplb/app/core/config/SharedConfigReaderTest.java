@@ -193,7 +193,7 @@ final class SharedConfigReaderTest {
                         .map(EffectiveValue::toString))
                 .contains(
                         "balance.policy = random  # applications/blog",
-                        "queue-size = 6  # announced by web-1",
+                        "queue-size = 6  # defined on web-1",
                         "max-in-flight = 9  # defaults/applications",
                         "queue-timeout = 5s  # default");
     }

@@ -65,7 +65,7 @@ public sealed interface ValueOrigin {
     record Announced(String member) implements ValueOrigin {
         @Override
         public String toString() {
-            return "announced by " + QuotedText.printable(member);
+            return "defined on " + QuotedText.printable(member);
         }
     }
 
