@@ -67,7 +67,7 @@ public final class WireLimits {
     /** Characters of the version of a member's program. A longer one is ignored. */
     public static final int PROGRAM_VERSION_CHARS = 32;
 
-    /** Characters of the file or container that defines an application. A longer text is cut. */
+    /** Characters of the text that says where an application is defined. A longer text is cut. */
     public static final int DEFINED_IN_CHARS = 200;
 
     private WireLimits() {}

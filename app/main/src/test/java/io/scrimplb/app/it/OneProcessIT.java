@@ -126,6 +126,50 @@ class OneProcessIT {
         assertWinners(restarted);
     }
 
+    @Test
+    @Tag(Part.SCENARIOS)
+    void aRoutePassesOnlyBetweenAContainerAndTheFileWhileAThirdApplicationWaitsForIt() throws Exception {
+        engine.run(labelled("first", "web.test"));
+        Site.Balancer balancer = balancer("load-balancer-config");
+        balancer.process().awaitLog("load balancer ready");
+        engine.run(labelled("waiting", "web.test", "scrimp.name=waiting", "scrimp.filters=[{allow: 192.0.2.1}]"));
+        awaitApplication(balancer, "waiting");
+        assertThat(get("web.test")).isEqualTo("127.0.0.2");
+
+        writeApplication("web", "port: " + port);
+        awaitApplication(balancer, "web");
+        assertThat(get("web.test")).isEqualTo("127.0.0.1");
+
+        Files.delete(apps.resolve("web.scrimp.yaml"));
+        Waiting.until("the container has its route again", () -> get("web.test").equals("127.0.0.2"));
+    }
+
+    @Test
+    @Tag(Part.SCENARIOS)
+    void theTcpPortOfAProtectedContainerDoesNotPassToAnOpenFileThatWaitsForIt() throws Exception {
+        ObjectNode container = labelled("first", "", "scrimp.protocol=tcp", "scrimp.filters=[{allow: 127.0.0.1}]");
+        container.withObject("/Config/Labels").remove("scrimp.domains");
+        engine.run(container);
+        Site.Balancer balancer = balancer("load-balancer-config");
+        balancer.process().awaitLog("load balancer ready");
+        String tcp = "{protocol: tcp, listen-port: " + listenPort + ", port: ";
+        Files.writeString(apps.resolve("open.yaml"), tcp + RefusingAddress.portForLater() + "}");
+        awaitApplication(balancer, "open");
+        assertThat(get("any.test")).isEqualTo("127.0.0.2");
+
+        Files.writeString(apps.resolve("guarded.yaml"), tcp + port + ", filters: [{allow: 127.0.0.1}]}");
+        awaitApplication(balancer, "guarded");
+
+        assertThat(get("any.test")).isEqualTo("127.0.0.1");
+    }
+
+    private static void awaitApplication(Site.Balancer balancer, String name) throws Exception {
+        Waiting.until(
+                name + " is served or its conflict is reported",
+                () -> !balancer.admin().endpoints(name).isEmpty()
+                        || balancer.admin().status().path("problems").toString().contains("application " + name));
+    }
+
     private void assertWinners(Site.Balancer balancer) throws Exception {
         assertThat(List.of(get("open.test"), get("both.test"))).containsOnly("127.0.0.1");
         assertThat(List.of(get("guarded.test"), get("kept.test"))).containsOnly("127.0.0.2");

@@ -77,7 +77,7 @@ public final class ApplicationChanges implements MembershipEvents {
      * @param name the application that the person has named. The file may define others too
      * @param before has no text if the application is new
      * @param after is at another path if the application moves to the private directory
-     * @param setsTarget whether the person has named a target. It replaces that of a deploy, even if the file has it already
+     * @param setsTarget whether the person has named a target. It overrides an earlier deploy, even if the file does not change
      */
     public record Change(String name, ApplicationFile before, ApplicationFile after, boolean setsTarget) {
         /** The first endpoint of each application that is new or different. */

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds and saves the files in which the applications of this process are defined.
  *
- * <p>This class is also the source for the private one of the {@link ApplicationDirectories}. That directory is read only if it exists, and
+ * <p>This class is also the source for the private directory (see {@link ApplicationDirectories}), which is read only if it exists, and
  * only by the process that has locked the state directory. Thread-safe.
  */
 final class ApplicationFiles implements ApplicationSource {

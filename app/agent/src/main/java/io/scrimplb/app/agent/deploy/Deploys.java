@@ -223,7 +223,7 @@ public final class Deploys implements Feature, MembershipEvents {
                     CompletableFuture<Optional<String>> saved = records.remove(application);
                     publish(nanoTime.getAsLong());
                     return saved.thenApply(failure -> List.of("the target of its last deploy is no longer used"
-                            + failure.map(why -> ", but will be again after a restart: " + why)
+                            + failure.map(why -> ", but a restart will bring it back: " + why)
                                     .orElse("")));
                 })
                 .thenCompose(notes -> notes);

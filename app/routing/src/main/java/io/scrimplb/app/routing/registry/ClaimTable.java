@@ -100,36 +100,39 @@ final class ClaimTable {
     }
 
     /**
-     * Lets other applications of the same owner go first on a host. The paths that one of them is waiting for count as claimed just now, and
-     * all other paths keep their position. No claim moves forward, so an owner gains nothing over others by this.
+     * For each path that an application claims on a host, moves the first of the preferred applications directly in front of it. Both must
+     * have the same owner. No claim moves back, so nobody else who waits for the path can get it this way.
      */
     void giveWay(String host, String application, Claims owner, Set<String> preferred) {
         for (RouteClaim claim : at(host)) {
             Claimant claimant = claim.claimant();
             if (!claimant.application().equals(application)
                     || !claimant.rights().equals(owner)
-                    || claimant.rank().remembered()) {
+                    || claimant.rank().remembered()
+                    || claimant.promoted()) {
                 continue;
             }
-            List<String> kept = claim.paths();
+            List<String> remaining = claim.paths();
             for (RouteClaim other : at(host)) {
-                if (preferred.contains(other.claimant().application()) && other.isQueuedBehind(claim)) {
-                    kept = without(kept, other.paths());
+                if (preferred.contains(other.claimant().application()) && other.isPeerOf(claim)) {
+                    List<String> contested = common(other.paths(), remaining);
+                    remaining = without(remaining, contested);
+                    if (!contested.isEmpty() && other.claimant().compareTo(claimant) > 0) {
+                        move(host, other, contested, other.claimant().inFrontOf(claimant));
+                    }
                 }
-            }
-            if (kept.size() < claim.paths().size()) {
-                renewExcept(host, claim, kept);
             }
         }
     }
 
-    private void renewExcept(String host, RouteClaim claim, List<String> kept) {
-        Claimant earlier = claim.claimant();
-        Claimant latest = new Claimant(earlier.rank(), ++sequence, earlier.application(), earlier.rights());
+    /** Gives some paths of a claim another position. Its other paths keep theirs. */
+    private void move(String host, RouteClaim claim, List<String> paths, Claimant position) {
+        sequence++;
         List<RouteClaim> parts = new ArrayList<>();
-        parts.add(new RouteClaim(claim.port(), claim.kind(), without(claim.paths(), kept), latest));
+        parts.add(new RouteClaim(claim.port(), claim.kind(), paths, position));
+        List<String> kept = without(claim.paths(), paths);
         if (!kept.isEmpty()) {
-            parts.add(new RouteClaim(claim.port(), claim.kind(), kept, earlier));
+            parts.add(new RouteClaim(claim.port(), claim.kind(), kept, claim.claimant()));
         }
         List<RouteClaim> others = new ArrayList<>(at(host));
         others.remove(claim);

@@ -9,10 +9,12 @@ import java.util.Comparator;
  *
  * @param sequence position in time; grows with each change of an application's claims
  * @param rights what the join token of the members behind the application allows; unlimited for the operator's machines
+ * @param promoted whether {@code sequence} is borrowed from another claimant, directly in front of which this one stands
  */
-record Claimant(Rank rank, long sequence, String application, Claims rights) implements Comparable<Claimant> {
+record Claimant(Rank rank, long sequence, String application, Claims rights, boolean promoted)
+        implements Comparable<Claimant> {
     private static final Comparator<Claimant> ORDER = Comparator.comparing(Claimant::rank)
-            .thenComparingLong(Claimant::sequence)
+            .thenComparingLong(Claimant::position)
             .thenComparing(Claimant::application);
 
     /** Who stands behind a claim. A better rank wins, even if it came later. */
@@ -58,8 +60,20 @@ record Claimant(Rank rank, long sequence, String application, Claims rights) imp
         }
     }
 
+    Claimant(Rank rank, long sequence, String application, Claims rights) {
+        this(rank, sequence, application, rights, false);
+    }
+
+    Claimant inFrontOf(Claimant other) {
+        return new Claimant(rank, other.sequence, application, rights, true);
+    }
+
+    private long position() {
+        return 2 * sequence - (promoted ? 1 : 0);
+    }
+
     Claimant withRank(Rank next) {
-        return next == rank ? this : new Claimant(next, sequence, application, rights);
+        return next == rank ? this : new Claimant(next, sequence, application, rights, promoted);
     }
 
     @Override

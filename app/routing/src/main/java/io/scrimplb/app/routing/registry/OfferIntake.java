@@ -125,7 +125,7 @@ final class OfferIntake {
 
     /**
      * Gives the files of a source priority over its containers, as they have when the source starts. A protected container gives way only to
-     * a protected file. An open file becomes one of its {@link Rivals}, and so keeps waiting after a restart too.
+     * a protected file. An unprotected file is recorded among its {@link Rivals}, and so still waits after a restart, except for TCP and UDP.
      */
     private void putFilesBeforeContainers(
             String source, Map<String, List<Application>> byName, List<ClosedPaths.Definition> definitions) {

@@ -14,12 +14,11 @@ record RouteClaim(int port, Route.Kind kind, List<String> paths, Claimant claima
         return ListenPort.of(port, kind);
     }
 
-    /** Whether another claim has the same port, owner and rank, and has priority only because it was made earlier. */
-    boolean isQueuedBehind(RouteClaim other) {
+    /** Whether another claim has the same port, owner and rank, so that only their positions in time decide between them. */
+    boolean isPeerOf(RouteClaim other) {
         return listenPort().equals(other.listenPort())
                 && claimant.rank() == other.claimant.rank()
-                && claimant.rights().equals(other.claimant.rights())
-                && claimant.compareTo(other.claimant) > 0;
+                && claimant.rights().equals(other.claimant.rights());
     }
 
     /**
