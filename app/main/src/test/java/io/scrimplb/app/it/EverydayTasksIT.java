@@ -30,6 +30,8 @@ class EverydayTasksIT {
     private static final Pattern CODE = Pattern.compile("`([^`]+)`");
     private static final String VPS = "vps";
     private static final String BLOG = "https://blog.example.com/";
+    private static final String WIKI = "https://wiki.example.com/";
+    private static final String LOGIN = "anna:open sesame";
     private static final int CLIENT = 7;
 
     @RegisterExtension
@@ -40,6 +42,7 @@ class EverydayTasksIT {
 
     private Fabric fabric;
     private Pebble pebble;
+    private ScriptedEngine engine;
     private Iterator<List<String>> tasks;
 
     /** The cells of each row. */
@@ -81,8 +84,8 @@ class EverydayTasksIT {
                 () -> curl(BLOG, "--cacert", root.toString()).equals("blog"));
 
         applicationsComeAndGo();
-        filesSayMore();
-        aContainerIsServed();
+        optionsAddFilters();
+        balancer = aContainerIsServed(balancer);
         versionsChange();
 
         assertThat(run(tasks.next().get(0))).contains("blog.example.com/ at port 443", ":3002");
@@ -124,6 +127,8 @@ class EverydayTasksIT {
                 "api=127.0.0.1:8083",
                 "private=127.0.0.1:8084",
                 "shop=127.0.0.2:8085");
+        engine = rig.closing(new ScriptedEngine(directory));
+        engine.listen();
         Files.createDirectory(directory.resolve("apps.d"));
         Files.writeString(Files.createDirectory(directory.resolve("site")).resolve("index.html"), "site");
         Files.writeString(
@@ -139,7 +144,7 @@ class EverydayTasksIT {
 
     private void applicationsComeAndGo() throws Exception {
         run(tasks.next().get(0));
-        served("https://wiki.example.com/", "wiki");
+        served(WIKI, "wiki");
         run(tasks.next().get(0));
         served(BLOG + "api/x", "api");
         run(tasks.next().get(0).replace("/srv/site", directory.resolve("site").toString()));
@@ -148,34 +153,29 @@ class EverydayTasksIT {
         served(BLOG + "api/x", "blog");
     }
 
-    private void filesSayMore() throws Exception {
-        Site.replace(directory.resolve("apps.d/www.scrimp.yaml"), tasks.next().get(0));
+    private void optionsAddFilters() throws Exception {
+        run(tasks.next().get(0));
         served("https://www.example.com/a?b", "https://example.com/a?b", "-o", "/dev/null", "-w", "%{redirect_url}");
 
-        List<String> password = tasks.next();
-        Scrimp hashing = start(password.get(0));
-        hashing.say("open sesame");
-        assertThat(hashing.awaitExit()).isZero();
-        Site.replace(
-                directory.resolve("apps.d/private.scrimp.yaml"),
-                "name: private\nport: 8084\ndomains: private.example.com\n"
-                        + password.get(1).replace("HASH", hashing.stdout().get(0)));
-        served("https://private.example.com/", "private", "-u", "anna:open sesame");
-        assertThat(get("https://private.example.com/", "-o", "/dev/null", "-w", "%{http_code}"))
-                .isEqualTo("401");
+        Scrimp adding = start(tasks.next().get(0));
+        adding.say("open sesame");
+        assertThat(adding.awaitExit()).as(adding.report()).isZero();
+        assertThat(get(WIKI, "-o", "/dev/null", "-w", "%{http_code}")).isEqualTo("401");
+        served(WIKI, "wiki", "-u", LOGIN);
     }
 
-    private void aContainerIsServed() throws Exception {
+    /** Returns the load balancer that has taken the place of the first one. */
+    private Scrimp aContainerIsServed(Scrimp first) throws Exception {
         List<String> task = tasks.next();
-        ScriptedEngine engine = rig.closing(new ScriptedEngine(directory));
-        engine.listen();
         engine.run(ScriptedEngine.container("shop", "127.0.0.2", 8085, task.get(1)));
-        Scrimp backend = launch(task.get(0))
-                .environment("DOCKER_HOST", "unix://" + engine.socket())
-                .start();
+        first.term();
+        assertThat(first.awaitExit()).isZero();
+        // Unlike the service, a process in the foreground does not remember its earlier flags.
+        String earlierFlags = code(rows().get(0)[1]).get(0).substring("scrimp lb".length());
+        Scrimp second = startBalancer(task.get(0) + earlierFlags);
         served("https://shop.example.com/", "shop");
-        backend.term();
-        assertThat(backend.awaitExit()).isZero();
+        served(BLOG, "blog");
+        return second;
     }
 
     private void versionsChange() throws Exception {
@@ -206,7 +206,7 @@ class EverydayTasksIT {
                 () -> curlOn(VPS, BLOG, "--cacert", root.toString()).equals("third"));
         Waiting.until(
                 "the added application",
-                () -> curlOn(VPS, "https://wiki.example.com/", "-k").equals("wiki"));
+                () -> curlOn(VPS, WIKI, "-k", "-u", LOGIN).equals("wiki"));
     }
 
     private Rig.Launch launch(String command) {
@@ -226,6 +226,7 @@ class EverydayTasksIT {
                 .environment(acme + "DIRECTORY", pebble.directoryUrl().toString())
                 .environment(acme + "CA", pebble.roots().toString())
                 .environment(acme + "CHECK", "false")
+                .environment("DOCKER_HOST", "unix://" + engine.socket())
                 .start();
         balancer.awaitLog("load balancer ready");
         return balancer;
