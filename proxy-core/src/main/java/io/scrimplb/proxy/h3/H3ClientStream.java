@@ -281,7 +281,7 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
     @Override
     public void responseEnd(byte[] lines) {
         if (lines.length > 0) {
-            output.trailer(lines);
+            output.trailer(lines, now());
         }
     }
 

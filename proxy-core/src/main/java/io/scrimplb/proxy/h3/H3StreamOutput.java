@@ -37,6 +37,13 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
     /** Holds a small response with its head, and comes from a pool. */
     private static final int FIRST_BYTES = 1024;
 
+    /**
+     * A DATA frame without content (RFC 9114, 7.2.1), which carries the end of the stream if no other frame is left. quiche forgets a stream
+     * when all its bytes are acknowledged, so it would not retransmit an end that was sent alone. Remove this workaround when Netty has the fix
+     * for quiche's issue 2525.
+     */
+    private static final byte[] EMPTY_DATA_FRAME = {0, 0};
+
     private final H3ClientConnection connection;
     private final H3ClientStream owner;
     private final QuicStreamChannel stream;
@@ -84,11 +91,16 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
         writeSection();
     }
 
-    /** @param lines each with its CRLF */
-    void trailer(byte[] lines) {
+    /**
+     * Sends the trailer together with the {@linkplain #end end} of the response, because no DATA frame may follow it.
+     *
+     * @param lines each with its CRLF
+     */
+    void trailer(byte[] lines, long nowNanos) {
         section = new DefaultHttp3Headers(false);
         ResponseFields.trailer(lines, this);
         writeSection();
+        end(nowNanos);
     }
 
     private void writeSection() {
@@ -121,6 +133,9 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
         } else {
             part.release();
         }
+        if (pending.readableBytes() >= BATCH_BYTES) {
+            send();
+        }
     }
 
     private void frame(Http3RequestStreamFrame frame) {
@@ -129,9 +144,6 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
             return;
         }
         var unused = stream.write(frame, stream.voidPromise());
-        if (pending.readableBytes() >= BATCH_BYTES) {
-            send();
-        }
     }
 
     /** Takes an encoded frame. It is copied, because a body may be in the read buffer that all connections of the loop share. */
@@ -174,7 +186,10 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
             return;
         }
         ChannelHandlerContext ctx = Objects.requireNonNull(context);
-        ByteBuf part = pending.isReadable() ? pending : ctx.alloc().directBuffer(1);
+        if (!pending.isReadable()) {
+            write(ctx, Unpooled.wrappedBuffer(EMPTY_DATA_FRAME), ctx.voidPromise());
+        }
+        ByteBuf part = pending;
         int size = part.readableBytes();
         pending = Unpooled.EMPTY_BUFFER;
         finWritten = ended;

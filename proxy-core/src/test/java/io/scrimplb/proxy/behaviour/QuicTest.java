@@ -51,6 +51,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
@@ -146,6 +147,38 @@ final class QuicTest {
 
     private void awaitActive(int exchanges) {
         await().until(() -> proxy.server().activeExchanges() == exchanges);
+    }
+
+    /** The packet with the end of the response is lost, and the acknowledgement of the whole body arrives only afterwards. */
+    @Test
+    void theEndOfAStreamedResponseIsSentAgainIfItIsLost() throws Exception {
+        AtomicBoolean responding = new AtomicBoolean();
+        CompletableFuture<Void> bodyArrived = new CompletableFuture<>();
+        app = proxy.with(HttpEndpoint.start(exchange -> {
+            responding.set(true);
+            exchange.raw("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nbody\r\n");
+            bodyArrived.join();
+            exchange.raw("0\r\n\r\n");
+        }));
+        proxy.start(spec());
+        DatagramPath path = path();
+        DatagramSocket sender = path.sender("127.0.0.1", true);
+        path.route(number -> {
+            if (responding.get()) {
+                release.join();
+            }
+            return sender;
+        });
+        QuicPeer.Call call = client(path.address()).get(HOST, "/");
+        assertThat(call.status()).isEqualTo(200);
+
+        AtomicInteger lost = new AtomicInteger();
+        path.loseAnswers(() -> !release.isDone() && lost.incrementAndGet() > 0);
+        bodyArrived.complete(null);
+        await().until(() -> proxy.server().activeExchanges() == 0 && lost.get() > 0);
+        release.complete(null);
+
+        assertThat(call.text()).isEqualTo("body");
     }
 
     /** The head of the response to a request by TCP. */

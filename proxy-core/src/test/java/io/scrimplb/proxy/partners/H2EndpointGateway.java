@@ -74,8 +74,9 @@ public final class H2EndpointGateway implements AutoCloseable {
         } catch (InterruptedException e) {
             throw new IOException(e);
         } finally {
-            if (whole) {
-                exchange.onReset(() -> {});
+            exchange.onReset(() -> {});
+            // A reset may have closed the socket after the whole response had been read from it.
+            if (whole && exchange.isAlive()) {
                 idle.push(way);
             } else {
                 way.socket.close();
