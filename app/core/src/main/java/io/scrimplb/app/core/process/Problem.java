@@ -1,28 +1,38 @@
 package io.scrimplb.app.core.process;
 
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.UnaryOperator;
 
 /**
- * A problem that a person has to fix.
+ * Something that an operator has to fix. The API, the commands, the console and alerts all render this record. Create
+ * one with {@link ProblemCode#about} or {@link ProblemCode#of}.
  *
- * @param message what is wrong, what follows from it, and what to do; one line
- * @param since when it was first seen
- * @param summary a short sentence for a headline, without the cure; empty until {@link #on} for the usual one of its subject
- * @param condition stays the same while the message changes; its first word is for programs. Empty if the message identifies it
- * @param endpoint the one that is to blame; empty for none
- * @param reporter handle of the member without which nobody sees it; empty if this process sees it itself
+ * @param arguments the values for the templates of the code, by parameter name
+ * @param since when the problem was first seen, or {@link #UNDATED}
+ * @param causes the problems that lead to this one. Their messages and hints are shown before its own
+ * @param key distinguishes problems that have the same subject and condition; usually empty
+ * @param endpoint the endpoint that is at fault, or empty
+ * @param reporter the handle of the only member that can observe the problem; empty if this process observes it
  */
 public record Problem(
-        Subject subject,
-        String message,
-        Instant since,
+        ProblemCode code,
         Severity severity,
-        String summary,
-        String condition,
+        Subject subject,
+        Map<String, String> arguments,
+        Instant since,
+        List<Problem> causes,
+        String key,
         String endpoint,
         String reporter) {
+
     /** The condition of an application that serves nobody. */
     public static final String DOWN = "down";
 
@@ -50,36 +60,58 @@ public record Problem(
     /** The condition of an application whose paths answer 503, because it is gone or its definition cannot be read. */
     public static final String CLOSED = "closed";
 
+    /** The value of {@link #since} until the problem is added to {@link Problems}. */
+    public static final Instant UNDATED = Instant.MIN;
+
     /** Errors first, then the oldest. */
     public static final Comparator<Problem> ORDER =
             Comparator.comparing(Problem::severity).thenComparing(Problem::since);
 
+    static final String NAME = "name";
+    static final String MACHINE = "machine";
+
+    /** The most severe comes first. */
     public enum Severity {
         /** Clients get errors, or something is exposed. */
         ERROR,
-        WARNING;
+        WARNING,
+        /** A check of {@code scrimp doctor} was inconclusive. The status never has this severity. */
+        UNKNOWN,
+        /** A check of {@code scrimp doctor} passed. The status never has this severity. */
+        OK;
 
         public String label() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
 
-    /** With the usual severity and summary of its subject. */
-    public Problem(Subject subject, String message, Instant since) {
-        this(subject, message, since, ProblemKinds.severity(subject.kind()), "", "", "", "");
+    public Problem {
+        arguments = Map.copyOf(arguments);
+        causes = List.copyOf(causes);
     }
 
-    /** The same, seen now. {@link Problems} keeps the first time of a problem that lasts. */
+    // LEGACY-BEGIN
+    public Problem(Subject subject, String message, Instant since) {
+        this(
+                new ProblemCode.Received("legacy", Severity.ERROR, "", ""),
+                ProblemKinds.severity(subject.kind()),
+                subject,
+                Map.of("summary", "", "message", message, "hint", ""),
+                since,
+                List.of(),
+                "",
+                "",
+                "");
+    }
+
     public Problem(Subject subject, String message) {
         this(subject, message, Instant.now());
     }
 
-    /** A problem of something without a name, such as {@code dns}. */
     public Problem(String kind, String message, Instant since) {
         this(new Subject(kind, ""), message, since);
     }
 
-    /** The same, seen now. */
     public Problem(String kind, String message) {
         this(kind, message, Instant.now());
     }
@@ -93,70 +125,195 @@ public record Problem(
     }
 
     public Problem as(Severity other) {
-        return new Problem(subject, message, since, other, summary, condition, endpoint, reporter);
+        return withSeverity(other);
     }
 
-    /** With a condition and a summary of its own. */
-    public Problem called(String otherCondition, String otherSummary) {
-        return new Problem(subject, message, since, severity, otherSummary, otherCondition, endpoint, reporter);
+    public Problem called(String condition, String summary) {
+        String[] words = condition.split(" ", 2);
+        return new Problem(
+                new ProblemCode.Received(code.id(), severity, "", words[0]),
+                severity,
+                subject,
+                Map.of("summary", summary, "message", message(), "hint", hint()),
+                since,
+                List.of(),
+                words.length > 1 ? words[1] : "",
+                endpoint,
+                reporter);
     }
 
-    /** For a problem whose message never changes: it gets an alert of its own, beside others of its subject. */
     public Problem apart() {
-        return called("other " + Integer.toHexString(message.hashCode()), summary);
+        return called("other " + Integer.toHexString(message().hashCode()), summary());
     }
 
     public Problem blaming(String address) {
-        return new Problem(subject, message, since, severity, summary, condition, address, reporter);
+        return withEndpoint(address);
     }
 
     public Problem reportedBy(String member) {
-        return new Problem(subject, message, since, severity, summary, condition, endpoint, member);
+        return withReporter(member);
     }
 
-    public Problem saying(String otherMessage) {
-        return new Problem(subject, otherMessage, since, severity, summary, condition, endpoint, reporter);
+    public Problem saying(String message) {
+        return withArgument("message", message);
     }
 
     public Problem about(Subject other) {
-        return new Problem(other, message, since, severity, summary, condition, endpoint, reporter);
+        return withSubject(other);
     }
 
-    Problem seenAt(Instant first) {
-        return new Problem(subject, message, first, severity, summary, condition, endpoint, reporter);
-    }
-
-    /** With a summary, which names the machine that has found it if it concerns only that one. */
     public Problem on(String machine) {
-        return summary.isEmpty() ? called(condition, ProblemKinds.summary(subject, severity, machine)) : this;
+        return summary().isEmpty()
+                ? withArgument("summary", ProblemKinds.summary(subject, severity, machine))
+                : code instanceof ProblemCode.Received ? this : withMachine(machine);
     }
 
-    /** The subject as text, as the field {@code object} of the admin API has it. */
+    public String condition() {
+        return (state() + " " + key).strip();
+    }
+
+    public static String sentence(String summary, String message) {
+        return sentence(summary, message, "");
+    }
+    // LEGACY-END
+
+    public Problem withSeverity(Severity newSeverity) {
+        return new Problem(code, newSeverity, subject, arguments, since, causes, key, endpoint, reporter);
+    }
+
+    public Problem withSubject(Subject newSubject) {
+        return new Problem(code, severity, newSubject, arguments, since, causes, key, endpoint, reporter);
+    }
+
+    public Problem withSince(Instant firstSeen) {
+        return new Problem(code, severity, subject, arguments, firstSeen, causes, key, endpoint, reporter);
+    }
+
+    public Problem withCause(Problem cause) {
+        return withCauses(List.of(cause));
+    }
+
+    public Problem withCauses(List<Problem> newCauses) {
+        return new Problem(code, severity, subject, arguments, since, newCauses, key, endpoint, reporter);
+    }
+
+    public Problem withKey(String newKey) {
+        return new Problem(code, severity, subject, arguments, since, causes, newKey, endpoint, reporter);
+    }
+
+    /** Returns a copy that gets an alert of its own. Use it only for a problem whose message never changes. */
+    public Problem withOwnAlert() {
+        return withKey(Integer.toHexString(message().hashCode()));
+    }
+
+    public Problem withEndpoint(String address) {
+        return new Problem(code, severity, subject, arguments, since, causes, key, address, reporter);
+    }
+
+    public Problem withReporter(String handle) {
+        return new Problem(code, severity, subject, arguments, since, causes, key, endpoint, handle);
+    }
+
+    /** Returns a copy whose texts, and those of its causes, name this machine unless they name one already. */
+    public Problem withMachine(String machine) {
+        List<Problem> located = new ArrayList<>();
+        for (Problem cause : causes) {
+            located.add(cause.withMachine(machine));
+        }
+        return withArgument(MACHINE, arguments.getOrDefault(MACHINE, machine)).withCauses(located);
+    }
+
+    /** Returns a copy in which each argument, including those of the causes, has been replaced by the function. */
+    public Problem withArguments(UnaryOperator<String> replacement) {
+        Map<String, String> values = new HashMap<>(arguments);
+        values.replaceAll((parameter, value) -> replacement.apply(value));
+        List<Problem> replaced =
+                causes.stream().map(cause -> cause.withArguments(replacement)).toList();
+        return new Problem(code, severity, subject, values, since, replaced, key, endpoint, reporter);
+    }
+
+    private Problem withArgument(String parameter, String value) {
+        Map<String, String> values = new HashMap<>(arguments);
+        values.put(parameter, value);
+        return new Problem(code, severity, subject, values, since, causes, key, endpoint, reporter);
+    }
+
+    /** Returns whether the problem has this code, even if it was received from another process. */
+    public boolean is(ProblemCode other) {
+        return code.id().equals(other.id());
+    }
+
+    public boolean isError() {
+        return severity == Severity.ERROR;
+    }
+
+    /** Returns the subject as the field {@code object} of the admin API shows it. */
     public String object() {
         return subject.toString();
     }
 
-    /** The first word of its condition, such as {@link #DOWN}. */
+    /** Returns the condition of the subject, such as {@link #DOWN}, or an empty string. */
     public String state() {
-        int blank = condition.indexOf(' ');
-        return blank < 0 ? condition : condition.substring(0, blank);
+        return code.definition().condition();
     }
 
-    /** The same on all load balancers that see it, and for as long as it lasts. */
+    /** Returns a value that is equal on all load balancers that see the problem, for as long as it lasts. */
     public String identity() {
-        return object()
-                + '\n'
-                + (condition.isEmpty()
-                        ? summary + '\n' + message
-                        : subject.name().isEmpty() ? summary + '\n' + condition : condition);
+        boolean stable = !state().isEmpty() || !key.isEmpty();
+        String place = stable && !subject.name().isEmpty() ? object() : object() + '\n' + summary();
+        return place + '\n' + (stable ? state() + ' ' + key : message());
     }
 
-    /** The words in which status, doctor and alerts tell it. */
+    public String summary() {
+        return render(code.definition().summary());
+    }
+
+    /** Returns what is wrong, beginning with the causes. */
+    public String message() {
+        Set<String> sentences = new LinkedHashSet<>();
+        for (Problem cause : causes) {
+            sentences.add(cause.message());
+        }
+        return join(sentences, code.definition().message());
+    }
+
+    /** Returns what to do, beginning with the remedies for the causes. May be empty. */
+    public String hint() {
+        Set<String> sentences = new LinkedHashSet<>();
+        for (Problem cause : causes) {
+            sentences.add(cause.hint());
+        }
+        return join(sentences, code.definition().hint());
+    }
+
+    /** Returns the summary, the message and the hint on one line, for logs and alerts. */
     public String sentence() {
-        return sentence(summary, message);
+        return sentence(summary(), message(), hint());
     }
 
-    public static String sentence(String summary, String message) {
-        return summary.isEmpty() ? message : summary + ": " + message;
+    /** Joins the texts of a problem on one line. Each of them may be empty. */
+    public static String sentence(String summary, String message, String hint) {
+        String separator = summary.isEmpty() || message.isEmpty() ? "" : ": ";
+        return summary + separator + message + (hint.isEmpty() ? "" : " Hint: " + hint);
+    }
+
+    private String join(Set<String> sentences, String template) {
+        sentences.add(render(template));
+        sentences.remove("");
+        return String.join(" ", sentences);
+    }
+
+    /** Fills in a template in one pass, so that braces in an argument are never expanded. */
+    private String render(String template) {
+        StringBuilder text = new StringBuilder();
+        int position = 0;
+        for (int open = template.indexOf('{'); open >= 0; open = template.indexOf('{', position)) {
+            int close = template.indexOf('}', open);
+            String parameter = template.substring(open + 1, close);
+            String fallback = parameter.equals(NAME) ? subject.name() : "this machine";
+            text.append(template, position, open).append(arguments.getOrDefault(parameter, fallback));
+            position = close + 1;
+        }
+        return text.append(template, position, template.length()).toString();
     }
 }

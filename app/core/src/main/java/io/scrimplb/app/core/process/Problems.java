@@ -16,29 +16,21 @@ public final class Problems implements Supplier<List<Problem>> {
     /** How long {@link #recent} shows a problem. */
     public static final Duration RECENT = Duration.ofMinutes(10);
 
-    private record Key(Subject subject, String what) {
-        static Key of(Problem problem) {
-            return new Key(
-                    problem.subject(),
-                    problem.condition().isEmpty() ? problem.summary() + problem.message() : problem.identity());
-        }
-    }
-
     /** What one call of {@link #set} has changed, for a source that logs it. */
     public record Change(List<Problem> begun, List<Problem> ended) {}
 
-    private Map<Key, Problem> present = new LinkedHashMap<>();
+    private Map<String, Problem> present = new LinkedHashMap<>();
 
     /** Takes everything that is wrong now. Keeps the order, and drops repetitions. */
     public synchronized Change set(Collection<Problem> all) {
         if (all.isEmpty() && present.isEmpty()) {
             return new Change(List.of(), List.of());
         }
-        Map<Key, Problem> next = new LinkedHashMap<>();
+        Map<String, Problem> next = new LinkedHashMap<>();
         for (Problem problem : all) {
-            Key key = Key.of(problem);
+            String key = problem.identity();
             Problem known = present.get(key);
-            next.putIfAbsent(key, known == null ? problem : problem.seenAt(known.since()));
+            next.putIfAbsent(key, known == null ? dated(problem) : problem.withSince(known.since()));
         }
         Change change = new Change(without(next, present), without(present, next));
         present = next;
@@ -52,9 +44,9 @@ public final class Problems implements Supplier<List<Problem>> {
 
     /** Adds a problem whose end nobody reports, or renews its time. For a source that does not call {@link #set}. */
     public synchronized void report(Problem problem) {
-        Key key = Key.of(problem);
+        String key = problem.identity();
         present.remove(key);
-        present.put(key, problem);
+        present.put(key, dated(problem));
         if (present.size() > MAX_REPORTED) {
             present.remove(present.keySet().iterator().next());
         }
@@ -67,8 +59,12 @@ public final class Problems implements Supplier<List<Problem>> {
                 .toList();
     }
 
-    private static List<Problem> without(Map<Key, Problem> these, Map<Key, Problem> others) {
-        Map<Key, Problem> rest = new LinkedHashMap<>(these);
+    private static Problem dated(Problem problem) {
+        return problem.since().equals(Problem.UNDATED) ? problem.withSince(Instant.now()) : problem;
+    }
+
+    private static List<Problem> without(Map<String, Problem> these, Map<String, Problem> others) {
+        Map<String, Problem> rest = new LinkedHashMap<>(these);
         rest.keySet().removeAll(others.keySet());
         return List.copyOf(rest.values());
     }

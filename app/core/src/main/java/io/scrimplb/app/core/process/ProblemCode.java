@@ -1,0 +1,97 @@
+package io.scrimplb.app.core.process;
+
+import io.scrimplb.app.core.process.Problem.Severity;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * A kind of {@link Problem}. Each module declares its codes as the constants of an enum, its catalogue, from which the
+ * reference page {@code problems.md} is generated. The name of a constant is part of the API.
+ */
+public interface ProblemCode {
+
+    /**
+     * The defaults and the text templates of a code.
+     *
+     * <p>In a template, <code>{name}</code> is the name of the subject and <code>{machine}</code> is the machine that
+     * has the problem. Every other word in braces is a parameter. Arguments are passed in the order in which the
+     * parameters first appear.
+     *
+     * @param kind the {@linkplain Subject#kind kind of subject} that has such problems
+     * @param summary a headline without a final period
+     * @param message full sentences that say what is wrong and what follows from it; empty if the causes say that
+     * @param hint full sentences that say what to do; may be empty
+     * @param condition the state of the subject, such as {@link Problem#DOWN}; may be empty. A problem with a condition
+     *     remains the same problem when its arguments change
+     */
+    record Definition(Severity severity, String kind, String summary, String message, String hint, String condition) {
+
+        public Definition withCondition(String newCondition) {
+            return new Definition(severity, kind, summary, message, hint, newCondition);
+        }
+
+        /** Returns the names of the parameters, in the order in which their arguments are passed. */
+        public List<String> parameters() {
+            List<String> names = new ArrayList<>();
+            String text = summary + message + hint;
+            for (int open = text.indexOf('{'); open >= 0; open = text.indexOf('{', open + 1)) {
+                String name = text.substring(open + 1, text.indexOf('}', open));
+                if (!name.equals(Problem.NAME) && !name.equals(Problem.MACHINE) && !names.contains(name)) {
+                    names.add(name);
+                }
+            }
+            return names;
+        }
+    }
+
+    /**
+     * The code of a problem that another process has rendered. That process may run a version with other codes, so its
+     * summary, message and hint are passed as the three arguments.
+     */
+    record Received(String name, Definition definition) implements ProblemCode {
+
+        public Received(String id, Severity severity, String kind, String condition) {
+            this(id, new Definition(severity, kind, "{summary}", "{message}", "{hint}", condition));
+        }
+    }
+
+    static Definition error(String kind, String summary, String message, String hint) {
+        return new Definition(Severity.ERROR, kind, summary, message, hint, "");
+    }
+
+    static Definition warning(String kind, String summary, String message, String hint) {
+        return new Definition(Severity.WARNING, kind, summary, message, hint, "");
+    }
+
+    String name();
+
+    Definition definition();
+
+    /** Returns the stable identifier in kebab case, such as {@code application-down}. */
+    default String id() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** Creates a problem whose subject has no name, because a machine has only one subject of that kind. */
+    default Problem of(Object... arguments) {
+        return about("", arguments);
+    }
+
+    /** Creates a problem of the named subject. It reads no clock: {@link Problems} records when it was first seen. */
+    default Problem about(String subjectName, Object... arguments) {
+        Definition definition = definition();
+        List<String> parameters = definition.parameters();
+        if (parameters.size() != arguments.length) {
+            throw new IllegalArgumentException(id() + " takes the arguments " + parameters);
+        }
+        Map<String, String> values = new HashMap<>();
+        for (int i = 0; i < arguments.length; i++) {
+            values.put(parameters.get(i), String.valueOf(arguments[i]));
+        }
+        Subject subject = new Subject(definition.kind(), subjectName);
+        return new Problem(this, definition.severity(), subject, values, Problem.UNDATED, List.of(), "", "", "");
+    }
+}
