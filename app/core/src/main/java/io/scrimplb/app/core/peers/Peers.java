@@ -1,31 +1,47 @@
 package io.scrimplb.app.core.peers;
 
+import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.MessageSender;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.seed.io.FailureLog;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The only way to the other load balancers. It exists before the cluster is joined, and drops what is sent until the first view. A
  * worker that both {@link #watch watches} and {@link Topic#subscribe subscribes} gets views and messages in their order. Thread-safe.
  */
 public final class Peers implements MembershipEvents {
+    private static final Logger log = LoggerFactory.getLogger(Peers.class);
+
     private final Map<String, BiConsumer<Member, String>> subscribers = new ConcurrentHashMap<>();
     private final Map<String, Runnable> activators = new ConcurrentHashMap<>();
     private final List<Consumer<PeerView>> watchers = new CopyOnWriteArrayList<>();
     private final FailureLog failures = new FailureLog("peers");
+    private final Set<String> loggedDrops = ConcurrentHashMap.newKeySet();
+    private final Map<Long, PendingCall<?, ?>> calls = new ConcurrentHashMap<>();
+    private final AtomicLong callNumbers = new AtomicLong();
     private volatile @Nullable PeerView view;
 
     /** What was sent in the moment between the first view and {@link #connect}. Guards itself and the sender. */
@@ -39,10 +55,88 @@ public final class Peers implements MembershipEvents {
      * @param name matches {@code [a-z-]{1,32}}
      */
     public <M> Topic<M> topic(String name, Codec<M> codec) {
+        checkTopic(name);
+        return new Topic<>(this, name, codec);
+    }
+
+    static void checkTopic(String name) {
         if (!WireLimits.TOPIC.matcher(name).matches()) {
             throw new IllegalArgumentException("the topic " + name + " does not match " + WireLimits.TOPIC);
         }
-        return new Topic<>(this, name, codec);
+    }
+
+    /**
+     * Sends a request to other load balancers, and resends it to each of them until it answers. Never blocks.
+     *
+     * @param targets the ids of the load balancers to ask
+     * @param worker runs the timers and decodes the answers. If it is closed first, the result is never completed
+     * @return the valid answers by member id. It is completed on the worker as soon as every target has answered or left the
+     *     cluster, or when the timeout expires; without targets, it is already complete. It never fails. Cancelling it stops the resending
+     */
+    public <Q, A> CompletableFuture<Map<String, A>> ask(
+            Question<Q, A> question, Collection<String> targets, Q request, Duration timeout, Worker worker) {
+        if (targets.isEmpty()) {
+            return CompletableFuture.completedFuture(Map.of());
+        }
+        long number = callNumbers.incrementAndGet();
+        List<Chunk> chunks =
+                split(question, number, question.requests().encoder().apply(request));
+        PendingCall<Q, A> call = new PendingCall<>(this, question, targets, chunks, worker);
+        calls.put(number, call);
+        subscribers.putIfAbsent(question.answerTopic(), (from, message) -> receiveAnswer(question, from, message));
+        CompletableFuture<Map<String, A>> result = call.start(timeout);
+        var unused = result.whenComplete((answers, cancelled) -> {
+            calls.remove(number);
+            call.stop();
+        });
+        return result;
+    }
+
+    /**
+     * Asks a single load balancer.
+     *
+     * @param receiver runs as a task of the worker, so its failures are logged. Its argument is empty if there was no valid answer
+     */
+    public <Q, A> void ask(
+            Question<Q, A> question,
+            String target,
+            Q request,
+            Duration timeout,
+            Worker worker,
+            Consumer<Optional<A>> receiver) {
+        var unused = ask(question, List.of(target), request, timeout, worker)
+                .thenAccept(answers -> worker.execute(() -> receiver.accept(Optional.ofNullable(answers.get(target)))));
+    }
+
+    private void receiveAnswer(Question<?, ?> question, Member from, String message) {
+        decode(question.name(), Chunk.CODEC, from, message).ifPresent(chunk -> {
+            PendingCall<?, ?> call = calls.get(chunk.call());
+            if (call != null) {
+                call.receive(from, chunk);
+            }
+        });
+    }
+
+    /**
+     * Starts answering a question, replacing any earlier handler.
+     *
+     * @param executor runs the decoder and the handler
+     * @param handler must be idempotent, because a request is handled again if its answer is lost
+     */
+    public <Q, A> void answer(Question<Q, A> question, Executor executor, BiFunction<Member, Q, A> handler) {
+        answerLater(
+                question, executor, (from, request) -> CompletableFuture.completedFuture(handler.apply(from, request)));
+    }
+
+    /** Like {@link #answer}, for an asynchronous handler. Its future must eventually complete, or be cancelled to send no answer. */
+    public <Q, A> void answerLater(
+            Question<Q, A> question, Executor executor, BiFunction<Member, Q, CompletableFuture<A>> handler) {
+        subscribe(question.name(), new Responder<>(this, question, executor, handler));
+    }
+
+    /** The result with which a handler of {@link #answerLater} declines to answer. */
+    public static <A> CompletableFuture<A> noAnswer() {
+        return CompletableFuture.failedFuture(new CancellationException());
     }
 
     /**
@@ -90,6 +184,38 @@ public final class Peers implements MembershipEvents {
         subscribers.put(topic, subscriber);
     }
 
+    <M> Optional<M> decode(String topic, Codec<M> codec, Member from, String text) {
+        try {
+            return Optional.of(codec.decoder().decode(text));
+        } catch (IOException | RuntimeException e) {
+            // The text of the exception is not logged, because it may quote a private key.
+            logDropped(topic, "cannot be read", "check the version of " + from.name());
+            return Optional.empty();
+        }
+    }
+
+    /** Logs each reason once per topic. */
+    void logDropped(String topic, String reason, String detail) {
+        if (loggedDrops.add(topic + " " + reason)) {
+            log.warn("messages about {} that {} are dropped; {}", topic, reason, detail);
+        }
+    }
+
+    /** Returns no chunks if the text exceeds the limit of the question. */
+    List<Chunk> split(Question<?, ?> question, long call, String text) {
+        if (text.length() > question.maxChars()) {
+            logDropped(question.name(), "are too long", "please report this");
+            return List.of();
+        }
+        return Chunk.split(call, text);
+    }
+
+    void send(String to, String topic, List<Chunk> chunks) {
+        for (Chunk chunk : chunks) {
+            send(to, topic, chunk.encode());
+        }
+    }
+
     void send(String to, String topic, String text) {
         MessageSender connected;
         synchronized (early) {
@@ -108,6 +234,9 @@ public final class Peers implements MembershipEvents {
         PeerView next = PeerView.of(cluster, view().map(PeerView::others).orElse(List.of()));
         view = next;
         watchers.forEach(watcher -> failures.run(() -> watcher.accept(next)));
+        for (PendingCall<?, ?> call : calls.values()) {
+            call.retainMembers(next.otherIds());
+        }
     }
 
     @Override

@@ -2,18 +2,12 @@ package io.scrimplb.app.core.peers;
 
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.wire.WireLimits;
-import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The messages of one protocol between load balancers; see {@link Peers#topic}. Sending never blocks, and a message may be lost. Those
@@ -32,13 +26,10 @@ public final class Topic<M> {
     /** Items that the first message of a list is tried with. */
     private static final int FIRST_PART = 32;
 
-    private static final Logger log = LoggerFactory.getLogger(Topic.class);
-
     private final Peers peers;
     private final String name;
     private final Codec<M> codec;
     private final AtomicInteger queuedChars = new AtomicInteger();
-    private final Set<String> logged = ConcurrentHashMap.newKeySet();
 
     Topic(Peers peers, String name, Codec<M> codec) {
         this.peers = peers;
@@ -56,31 +47,15 @@ public final class Topic<M> {
         peers.subscribe(name, (from, text) -> {
             int chars = text.length() + OVERHEAD_CHARS;
             if (queuedChars.get() + chars > MAX_QUEUED_CHARS) {
-                dropped("come faster than they are handled", "the last one is from " + from.name());
+                peers.logDropped(name, "come faster than they are handled", "the last one is from " + from.name());
                 return;
             }
             worker.execute(() -> {
                 queuedChars.addAndGet(-chars);
-                decode(from, text).ifPresent(message -> receiver.accept(from, message));
+                peers.decode(name, codec, from, text).ifPresent(message -> receiver.accept(from, message));
             });
             queuedChars.addAndGet(chars);
         });
-    }
-
-    private Optional<M> decode(Member from, String text) {
-        try {
-            return Optional.of(codec.decoder().decode(text));
-        } catch (IOException | RuntimeException e) {
-            // Not the exception's text, which may quote a private key.
-            dropped("cannot be read", "check the version of " + from.name());
-            return Optional.empty();
-        }
-    }
-
-    private void dropped(String why, String detail) {
-        if (logged.add(why)) {
-            log.warn("messages about {} that {} are dropped; {}", name, why, detail);
-        }
     }
 
     /** Sends a message to the load balancer with an id. */
@@ -119,7 +94,7 @@ public final class Topic<M> {
             } else if (count > 1) {
                 count /= 2;
             } else {
-                dropped("are too long", "please report this");
+                peers.logDropped(name, "are too long", "please report this");
                 from++;
             }
         }

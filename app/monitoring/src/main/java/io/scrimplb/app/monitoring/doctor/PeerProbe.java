@@ -5,7 +5,7 @@ import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.app.core.peers.Question;
 import io.scrimplb.app.core.process.ConnectProbe;
 import io.scrimplb.app.core.process.ConnectProbe.Result;
 import io.scrimplb.app.core.process.Version;
@@ -16,21 +16,15 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 
 /**
@@ -60,7 +54,7 @@ public final class PeerProbe implements Feature {
      * @param ports the ports to probe, with {@link #quic} ports as negative numbers. Invalid ports, and those beyond
      *     the limit, are dropped
      */
-    private record Request(String id, List<Integer> ports) {
+    private record Request(List<Integer> ports) {
         Request {
             ports = ports.stream()
                     .limit(MAX_PORTS)
@@ -70,11 +64,7 @@ public final class PeerProbe implements Feature {
     }
 
     /** The times are in milliseconds since the epoch. */
-    private record Response(
-            String id, String version, long receivedAt, long sentAt, SortedMap<Integer, Result> ports) {}
-
-    /** @param sentAt milliseconds since the epoch */
-    private record Pending(long sentAt, CompletableFuture<Observation> observation) {}
+    private record Response(String version, long receivedAt, long sentAt, SortedMap<Integer, Result> ports) {}
 
     /** For one connection. Enough for a lost packet, which is sent again after 1 s. */
     private static final Duration CONNECT = Duration.ofMillis(2_500);
@@ -89,12 +79,8 @@ public final class PeerProbe implements Feature {
     private final Clock clock;
     private final Duration limit;
     private final Peers peers;
-    private final Topic<Request> requests;
-    private final Topic<Response> responses;
+    private final Question<Request, Response> question;
     private final Worker worker = Worker.named("doctor");
-    private final Semaphore queueSlots = new Semaphore(MAX_QUEUED_REQUESTS);
-    private final Map<String, Pending> pending = new ConcurrentHashMap<>();
-    private final AtomicLong ids = new AtomicLong();
 
     public PeerProbe(Peers peers) {
         this(peers, Version.current(), Clock.systemUTC(), LIMIT);
@@ -109,27 +95,23 @@ public final class PeerProbe implements Feature {
         this.version = version;
         this.clock = clock;
         this.limit = limit;
-        this.requests = peers.topic("doctor-ask", Codec.of(Request.class));
+
         JsonBinding portsAsKeys =
                 JsonBinding.STANDARD.with(Integer.class, String.class, Object::toString, Integer::valueOf);
-        this.responses = peers.topic("doctor-answer", Codec.of(portsAsKeys, Response.class));
+        // A resent request would distort the comparison of the clocks.
+        this.question = new Question<>("doctor", Codec.of(Request.class), Codec.of(portsAsKeys, Response.class))
+                .withResendInterval(Duration.ZERO)
+                .withMaxInProgress(MAX_QUEUED_REQUESTS);
     }
 
     @Override
     public void open(FeatureContext context) {
         // Not on the worker, because the time of arrival counts.
-        requests.subscribe(Runnable::run, (from, request) -> {
+        peers.answerLater(question, Runnable::run, (from, request) -> {
             long receivedAt = clock.millis();
-            if (queueSlots.tryAcquire()) {
-                worker.execute(() -> {
-                    queueSlots.release();
-                    respond(from, request, receivedAt);
-                });
-            }
+            return worker.submit(() -> respond(from, request, receivedAt));
         });
-        responses.subscribe(Runnable::run, this::receive);
     }
-
     /** How questions and answers name a UDP port with HTTP/3. Other ports are TCP. */
     static int quic(int port) {
         return -port;
@@ -137,44 +119,26 @@ public final class PeerProbe implements Feature {
 
     /** Asks all other load balancers at once. Blocks for 6 s at most. */
     List<PeerResult> probe(Collection<Integer> ports) {
-        String id = Long.toString(ids.incrementAndGet(), Character.MAX_RADIX);
-        long deadline = System.nanoTime() + limit.toNanos();
-        Map<Member, Pending> sent = new LinkedHashMap<>();
-        try {
-            for (Member other : peers.view().map(PeerView::others).orElse(List.of())) {
-                Pending request = new Pending(clock.millis(), new CompletableFuture<>());
-                sent.put(other, request);
-                pending.put(key(id, other), request);
-                requests.send(other.id(), new Request(id, List.copyOf(ports)));
-            }
-            List<PeerResult> peerResults = new ArrayList<>();
-            sent.forEach((other, request) -> peerResults.add(new PeerResult(other.name(), await(request, deadline))));
-            return peerResults;
-        } finally {
-            sent.keySet().forEach(other -> pending.remove(key(id, other)));
+        Request request = new Request(List.copyOf(ports));
+        // The worker cannot run the timers, because it blocks while it probes the ports of another load balancer.
+        try (Worker timers = Worker.named("doctor-ask")) {
+            List<CompletableFuture<PeerResult>> results = peers.view().map(PeerView::others).orElse(List.of()).stream()
+                    .map(other -> ask(other, request, timers))
+                    .toList();
+            return results.stream().map(CompletableFuture::join).toList();
         }
     }
 
-    private static Optional<Observation> await(Pending request, long deadlineNanos) {
-        try {
-            return Optional.of(request.observation().get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return Optional.empty();
-        } catch (ExecutionException | TimeoutException e) {
-            return Optional.empty();
-        }
+    private CompletableFuture<PeerResult> ask(Member other, Request request, Worker timers) {
+        long sentAt = clock.millis();
+        return peers.ask(question, List.of(other.id()), request, limit, timers)
+                .thenApply(answers -> new PeerResult(
+                        other.name(),
+                        Optional.ofNullable(answers.get(other.id())).map(response -> observe(response, sentAt))));
     }
 
-    private static String key(String id, Member from) {
-        return id + " " + from.id();
-    }
-
-    private void respond(Member to, Request request, long receivedAt) {
-        InetAddress host = to.address().getAddress();
-        if (host == null) {
-            return;
-        }
+    private Response respond(Member to, Request request, long receivedAt) {
+        InetAddress host = Objects.requireNonNull(to.address().getAddress(), "the address of the member is unresolved");
         Map<Boolean, List<InetSocketAddress>> byTcp = request.ports().stream()
                 .collect(Collectors.partitioningBy(
                         port -> port > 0,
@@ -191,17 +155,13 @@ public final class PeerProbe implements Feature {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        responses.send(to.id(), new Response(request.id(), version, receivedAt, clock.millis(), results));
+        return new Response(version, receivedAt, clock.millis(), results);
     }
 
     /** The clock skew is computed as in NTP (RFC 5905, 8), so the time that the connections took does not matter. */
-    private void receive(Member from, Response response) {
-        Pending request = pending.get(key(response.id(), from));
-        if (request != null) {
-            long ahead = (response.receivedAt() - request.sentAt() + response.sentAt() - clock.millis()) / 2;
-            request.observation()
-                    .complete(new Observation(response.version(), Duration.ofMillis(ahead), response.ports()));
-        }
+    private Observation observe(Response response, long sentAt) {
+        long ahead = (response.receivedAt() - sentAt + response.sentAt() - clock.millis()) / 2;
+        return new Observation(response.version(), Duration.ofMillis(ahead), response.ports());
     }
 
     @Override

@@ -1,8 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
-import java.util.Arrays;
 import java.util.Locale;
-import java.util.Optional;
 
 /** What can be asked of a load balancer. */
 public enum FleetPart {
@@ -34,9 +32,5 @@ public enum FleetPart {
     /** Its name between load balancers, and that of the list in answers. */
     public String label() {
         return label;
-    }
-
-    static Optional<FleetPart> of(String label) {
-        return Arrays.stream(values()).filter(part -> part.label.equals(label)).findFirst();
     }
 }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
@@ -29,14 +30,20 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.shredzone.acme4j.toolbox.JSON;
 
 /**
  * The state of the whole cluster, merged from the answers of all load balancers. An answer takes less than a second. It says who did not
  * answer, and is shared by everybody who asks for the same within half a second. Thread-safe.
  */
 public final class FleetView implements Feature {
+    /** How long to wait for the other load balancers. A page that shows all of them should load within a second. */
+    static final Duration LIMIT = Duration.ofMillis(800);
+
     private static final long CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     /** Questions whose answers are kept. */
     private static final int MAX_CACHED = 64;
@@ -53,14 +60,19 @@ public final class FleetView implements Feature {
     }
 
     private final LocalReport local;
-    private final FleetExchange exchange;
+    private final TrafficHistory history;
+    private final Peers peers;
+    private final Duration limit;
+    private final Clock clock;
+    private final Worker worker = Worker.named("fleet");
+    private final Map<String, ClockSkewTracker> skewById = new ConcurrentHashMap<>();
     private final UsageReports usage;
     private final HostReport host = new HostReport();
     private final EventLog events;
     private final Map<String, CacheEntry> cache = new LinkedHashMap<>();
 
     public FleetView(LocalReport local, EventLog events, TrafficHistory history, Peers peers) {
-        this(local, events, history, peers, FleetExchange.LIMIT, Clock.systemUTC());
+        this(local, events, history, peers, LIMIT, Clock.systemUTC());
     }
 
     /**
@@ -71,7 +83,14 @@ public final class FleetView implements Feature {
         this.local = local;
         this.events = events;
         this.usage = new UsageReports(local, history, events);
-        FleetExchange.Source source = (part, argument) -> switch (part) {
+        this.history = history;
+        this.peers = peers;
+        this.limit = limit;
+        this.clock = clock;
+    }
+
+    private ArrayNode readLocal(FleetPart part, String argument) {
+        return switch (part) {
             case APPLICATIONS -> Entries.write(local.applications(argument));
             case LOAD_BALANCERS -> Entries.write(Stream.of(local.loadBalancer()));
             case MEMBERS -> Entries.write(local.members());
@@ -88,12 +107,43 @@ public final class FleetView implements Feature {
             case USAGE -> usage.days(argument);
             case MACHINES -> Entries.write(Stream.of(host.read(local.recentStatus())));
         };
-        this.exchange = new FleetExchange(source, peers, Worker.named("fleet"), limit, clock);
     }
 
     @Override
     public void open(FeatureContext context) {
-        exchange.subscribe();
+        // The clocks are compared on arrival, because time spent in the queue of the worker would look like skew.
+        peers.answerLater(FleetRequest.QUESTION, Runnable::run, this::answer);
+    }
+
+    private CompletableFuture<ArrayNode> answer(Member from, FleetRequest request) {
+        skewById.keySet().retainAll(peers.otherIds());
+        ClockSkew skew = skewById.computeIfAbsent(from.id(), id -> new ClockSkewTracker())
+                .compareAndLog(from.name(), clock.millis(), request.sentMillis());
+        return worker.submit(() -> {
+            ArrayNode entries = readLocal(request.part(), skew.translateRequest(request.part(), request.argument()));
+            skew.translateResponse(request.part(), request.argument(), entries);
+            return entries;
+        });
+    }
+
+    /** Returns the answers by member id, with the local answer under "". Suspected members are not asked. */
+    private Map<String, ArrayNode> askAll(FleetPart part, String argument) {
+        List<String> alive = peers.view().stream()
+                .flatMap(view -> view.otherIds().stream().filter(view::isAlive))
+                .toList();
+        // The timeout must not be delayed while the worker computes an answer for another load balancer.
+        try (Worker timers = Worker.named("fleet-ask")) {
+            var remote = peers.ask(
+                    FleetRequest.QUESTION, alive, new FleetRequest(part, argument, clock.millis()), limit, timers);
+            Map<String, ArrayNode> answers = new HashMap<>();
+            try {
+                answers.put("", readLocal(part, argument));
+                answers.putAll(remote.join());
+            } finally {
+                remote.cancel(false);
+            }
+            return answers;
+        }
     }
 
     /**
@@ -151,14 +201,17 @@ public final class FleetView implements Feature {
 
     private ObjectNode query(FleetPart part, String argument) {
         Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
-        FleetExchange.Responses responses =
-                exchange.query(part, part == FleetPart.EVENTS ? EventMerge.from(argument) : argument);
-        Map<String, String> names = names();
+        List<Member> members = peers.view().map(PeerView::others).orElse(List.of());
+        Map<String, ArrayNode> answers = askAll(part, part == FleetPart.EVENTS ? EventMerge.from(argument) : argument);
+        List<Member> silent = members.stream()
+                .filter(member -> !answers.containsKey(member.id()))
+                .toList();
+        Map<String, String> names = names(members);
         // The own answer first, so that its texts count.
         Map<String, ArrayNode> byName = new LinkedHashMap<>();
-        byName.put(names.getOrDefault("", "this"), responses.entries().get(""));
+        byName.put(names.getOrDefault("", "this"), answers.get(""));
         Map<String, ArrayNode> others = new TreeMap<>();
-        responses.entries().forEach((id, entries) -> {
+        answers.forEach((id, entries) -> {
             if (!id.isEmpty()) {
                 others.put(names.getOrDefault(id, id), entries);
             }
@@ -169,8 +222,8 @@ public final class FleetView implements Feature {
         ArrayNode answered = merged.putArray("answered");
         byName.keySet().forEach(answered::add);
         ArrayNode unanswered = merged.putArray("unanswered");
-        responses.unanswered().stream()
-                .map(id -> names.getOrDefault(id, id))
+        silent.stream()
+                .map(member -> names.getOrDefault(member.id(), member.name()))
                 .sorted()
                 .forEach(unanswered::add);
         ArrayNode list = merged.putArray(part.label());
@@ -183,22 +236,18 @@ public final class FleetView implements Feature {
             case HISTORY -> HistoryMerge.merge(HistoryQuery.parse(argument), byName, list.addObject());
             case OVERVIEW -> UsageReports.mergeOverview(OverviewQuery.parse(argument), byName, list);
             case USAGE -> usage.mergeDays(byName, list);
-            case PROBLEMS -> {
-                List<String> silent = exchange.others().stream()
-                        .filter(other -> responses.unanswered().contains(other.id()))
-                        .map(Member::name)
-                        .toList();
-                list.addAll(Entries.write(ProblemMerge.merge(byName, silent)));
-            }
+            case PROBLEMS ->
+                list.addAll(Entries.write(ProblemMerge.merge(
+                        byName, silent.stream().map(Member::name).toList())));
             default -> union(byName, list);
         }
         return merged;
     }
 
     /** Names of load balancers by their ids. That of this one has the key "". */
-    private Map<String, String> names() {
+    private Map<String, String> names(List<Member> others) {
         Map<String, String> names = new HashMap<>();
-        for (Member other : exchange.others()) {
+        for (Member other : others) {
             names.put(other.id(), other.name());
         }
         for (MemberStatus member : local.recentStatus().members()) {
@@ -271,6 +320,6 @@ public final class FleetView implements Feature {
 
     @Override
     public void close() {
-        exchange.close();
+        worker.close();
     }
 }

@@ -60,7 +60,7 @@ class PortCheckTest {
         other.close();
         other = join("lb-b", "1.0", Clock.fixed(Instant.ofEpochMilli(17), ZoneOffset.UTC), PATIENCE);
         List<String> sent = new CopyOnWriteArrayList<>();
-        network.tap(message -> sent.add(message.topic() + ": " + message.text()));
+        network.tap(message -> sent.add(message.topic() + ": " + message.text().split(" ", 5)[4]));
         int port = open.getLocalPort();
 
         own.probe(List.of(port, closed));
@@ -70,9 +70,8 @@ class PortCheckTest {
         assertThat(sent)
                 .map(text -> text.replace('"', '\''))
                 .containsExactly(
-                        "doctor-ask: {'id':'1','ports':[" + port + "," + closed + "]}",
-                        "doctor-answer: {'id':'1','version':'1.0','received-at':17,'sent-at':17,'ports':{" + results
-                                + "}}");
+                        "doctor: {'ports':[" + port + "," + closed + "]}",
+                        "doctor-answer: {'version':'1.0','received-at':17,'sent-at':17,'ports':{" + results + "}}");
     }
 
     @Test
@@ -136,7 +135,7 @@ class PortCheckTest {
 
     @Test
     void ignoresQuestionsAndAnswersThatMakeNoSense() {
-        String request = "{\"id\":\"z\",\"ports\":[";
+        String request = "{\"ports\":[";
         for (String content : List.of(
                 "",
                 " ",
@@ -144,8 +143,8 @@ class PortCheckTest {
                 request + "0,65536,-65536]}",
                 request + "\"x\"]}",
                 request + "80,".repeat(30_000) + "80]}")) {
-            network.send(new SimulatedNetwork.Message("lb-a", "lb-b", "doctor-ask", content));
-            network.send(new SimulatedNetwork.Message("lb-a", "lb-b", "doctor-answer", content));
+            network.send(new SimulatedNetwork.Message("lb-a", "lb-b", "doctor", "99 0 0 1 " + content));
+            network.send(new SimulatedNetwork.Message("lb-a", "lb-b", "doctor-answer", "99 0 0 1 " + content));
         }
 
         assertThat(check(open.getLocalPort())).extracting(Diagnosis::level).containsOnly(Level.OK);

@@ -107,11 +107,11 @@ final class FleetViewTest {
 
     @Test
     void aLoadBalancerThatDoesNotAnswerIsNamedWithinASecond() {
-        assertThat(FleetExchange.LIMIT).isLessThan(Duration.ofSeconds(1));
+        assertThat(FleetView.LIMIT).isLessThan(Duration.ofSeconds(1));
         SimulatedNetwork lossy = new SimulatedNetwork();
         lossy.lose(message -> message.to().equals("id-lb-c"));
         MonitoredBalancer.join(lossy, "lb-b", "lb-c");
-        try (FleetView view = new MonitoredBalancer(lossy, "lb-a", FleetExchange.LIMIT).view) {
+        try (FleetView view = new MonitoredBalancer(lossy, "lb-a", FleetView.LIMIT).view) {
             Instant before = Instant.now().truncatedTo(ChronoUnit.SECONDS);
 
             // On a busy machine, another one may miss the limit too.

@@ -1,5 +1,6 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
+import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
 import io.scrimplb.app.routing.registry.EndpointStatus;
@@ -7,6 +8,7 @@ import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +44,7 @@ final class LoadCollector {
     }
 
     /** Requests the load of each load balancer of the share. Backends report their load without being asked. */
-    void poll(List<Member> share, String self) {
+    void poll(List<Member> share, String self, Worker worker) {
 
         for (Member member : share) {
             if (member.role() == Role.BACKEND) {
@@ -52,13 +54,16 @@ final class LoadCollector {
             } else if (member.id().equals(self)) {
                 unreported.put(self, agent.read(applications));
             } else {
-                topics.loadRequests.send(member.id(), applications);
+                context.peers()
+                        .ask(
+                                OrchestratorTopics.LOAD,
+                                member.id(),
+                                applications,
+                                Duration.ofMillis(STALE_MILLIS),
+                                worker,
+                                answer -> answer.ifPresent(report -> unreported.put(member.id(), report)));
             }
         }
-    }
-
-    void receive(String id, LoadReport report) {
-        unreported.put(id, report);
     }
 
     /** Passes on the new reports. Without a master they are dropped, because they would be old when there is one. */

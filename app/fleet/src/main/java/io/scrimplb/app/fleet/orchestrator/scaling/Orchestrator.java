@@ -117,9 +117,7 @@ public final class Orchestrator implements AutoCloseable {
 
     public void start() {
         topics.heartbeats.subscribe(worker, this::received);
-        topics.loadResponses.subscribe(worker, (from, report) -> collector.receive(from.id(), report));
-        topics.nameResponses.subscribe(
-                worker, (from, listing) -> certificates.receive(from.id(), listing.names(), now()));
+
         topics.reports.subscribe(worker, (from, reports) -> collector.reported(reports.byMember(), now()));
         worker.every(Duration.ZERO, BEAT, this::beat);
         database.ifPresent(store -> databaseWorker.every(Duration.ZERO, BEAT, () -> store.renew(master)));
@@ -166,7 +164,7 @@ public final class Orchestrator implements AutoCloseable {
                 .filter(member -> round && roles.owns(member.id()))
                 .toList();
         if (round) {
-            collector.poll(share, self);
+            collector.poll(share, self, worker);
             certificates.poll(share, now);
         }
         collector.report(roles.master(), self, now);
@@ -189,7 +187,15 @@ public final class Orchestrator implements AutoCloseable {
         if (id.equals(self)) {
             agent.names().ifPresent(names -> certificates.receive(self, names, now()));
         } else {
-            topics.nameRequests.send(id, "{}");
+            Duration timeout = Duration.ofMillis(CertificateMonitor.ASK_AGAIN_MILLIS);
+            context.peers()
+                    .ask(
+                            OrchestratorTopics.NAMES,
+                            id,
+                            "",
+                            timeout,
+                            worker,
+                            answer -> answer.ifPresent(listing -> certificates.receive(id, listing.names(), now())));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
+import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Metric;
 import io.scrimplb.app.fleet.orchestrator.actuator.MachineOrder;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -60,17 +62,18 @@ public final class OrchestratorAgent {
 
     /** Answers the orchestrators on a worker, until that closes. */
     public void start(Executor worker) {
-        OrchestratorTopics topics = new OrchestratorTopics(context.peers());
-        topics.loadRequests.subscribe(
+        Peers peers = context.peers();
+        peers.answer(
+                OrchestratorTopics.LOAD,
                 worker,
-                (from, applications) -> topics.loadResponses.send(
-                        from.id(),
-                        read(applications.stream().limit(MAX_APPLICATIONS).toList())));
-        topics.nameRequests.subscribe(
+                (from, applications) ->
+                        read(applications.stream().limit(MAX_APPLICATIONS).toList()));
+        peers.answerLater(
+                OrchestratorTopics.NAMES,
                 worker,
-                (from, empty) -> names().ifPresent(
-                                names -> topics.nameResponses.send(from.id(), new ServedName.Listing(names))));
-        topics.retirements.subscribe(worker, (from, ids) -> retire(ids));
+                (from, empty) -> names().map(names -> CompletableFuture.completedFuture(new ServedName.Listing(names)))
+                        .orElseGet(Peers::noAnswer));
+        new OrchestratorTopics(peers).retirements.subscribe(worker, (from, ids) -> retire(ids));
     }
 
     /** Empty unless this load balancer is ready, because it may still wait for its certificates. */

@@ -4,19 +4,22 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Question;
 import io.scrimplb.app.core.peers.Topic;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.shredzone.acme4j.toolbox.JSON;
 
 /** The messages among orchestrators, and between an orchestrator and the {@link OrchestratorAgent}s. Thread-safe. */
 public final class OrchestratorTopics {
     /** Requests a {@link LoadReport}. Lists the applications to measure. */
-    public static final String LOAD_REQUEST = "orchestrator-heartbeat";
+    public static final String LOAD_REQUEST = "orchestrator-load";
 
     /** Requests the {@link ServedName}s. Has no content. */
-    public static final String NAMES_REQUEST = "orchestrator-which-names";
+    public static final String NAMES_REQUEST = "orchestrator-names";
 
     /** Lists the ids of the members whose machines are being removed. */
     public static final String RETIRE = "orchestrator-retire";
@@ -42,10 +45,15 @@ public final class OrchestratorTopics {
         }
     }
 
-    final Topic<List<String>> loadRequests;
-    final Topic<LoadReport> loadResponses;
-    final Topic<String> nameRequests;
-    final Topic<ServedName.Listing> nameResponses;
+    /** Not resent, because the orchestrator asks every second. */
+    static final Question<List<String>, LoadReport> LOAD =
+            new Question<>(LOAD_REQUEST, STRINGS, Codec.of(LoadReport.class)).withResendInterval(Duration.ZERO);
+
+    /** Not resent, because the {@link CertificateMonitor} asks again. A load balancer does not answer until it is ready. */
+    static final Question<String, ServedName.Listing> NAMES = new Question<>(
+                    NAMES_REQUEST, Codec.TEXT, Codec.of(ServedName.Listing.class))
+            .withResendInterval(Duration.ZERO);
+
     final Topic<List<String>> retirements;
     final Topic<Heartbeat> heartbeats;
 
@@ -53,10 +61,7 @@ public final class OrchestratorTopics {
     final Topic<Reports> reports;
 
     OrchestratorTopics(Peers peers) {
-        loadRequests = peers.topic(LOAD_REQUEST, STRINGS);
-        loadResponses = peers.topic("orchestrator-vitals", Codec.of(LoadReport.class));
-        nameRequests = peers.topic(NAMES_REQUEST, Codec.TEXT);
-        nameResponses = peers.topic("orchestrator-names", Codec.of(ServedName.Listing.class));
+
         retirements = peers.topic(RETIRE, STRINGS);
         heartbeats = peers.topic("orchestrator-beat", Codec.of(Heartbeat.class));
         reports = peers.topic("orchestrator-report", Codec.of(Reports.class));

@@ -2,11 +2,14 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.peers.Topic;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -14,10 +17,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 class OrchestratorTopicsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-heartbeat|["blog"]
-vitals|{"capacity":true,"ready":false,"figures":{"/cpu":12.5}}
-which-names|{}
-names|{"names":[{"host":"a.test","port":443}]}
 retire|["id"]
 report|{"by-member":{"id":{"capacity":false,"ready":true,"figures":{}}}}
 beat|{"rank":"writer","ledger":{"term":2,"serial":7,"machines":[],"failures":{"blog":1},"balancers":["a@b"]}}""")
@@ -25,21 +24,26 @@ beat|{"rank":"writer","ledger":{"term":2,"serial":7,"machines":[],"failures":{"b
         SimulatedNetwork network = new SimulatedNetwork();
         network.join("a", new Peers());
         OrchestratorTopics topics = new OrchestratorTopics(network.join("b", new Peers()));
-        List.of(
-                        topics.loadRequests,
-                        topics.loadResponses,
-                        topics.nameRequests,
-                        topics.nameResponses,
-                        topics.retirements,
-                        topics.reports,
-                        topics.heartbeats)
-                .forEach(OrchestratorTopicsTest::echo);
+        List.of(topics.retirements, topics.reports, topics.heartbeats).forEach(OrchestratorTopicsTest::echo);
+
         List<SimulatedNetwork.Message> sent = new ArrayList<>();
         network.tap(sent::add);
 
         network.send(new SimulatedNetwork.Message("a", "b", "orchestrator-" + topic, text));
 
         assertThat(sent).contains(new SimulatedNetwork.Message("b", "a", "orchestrator-" + topic, text));
+    }
+
+    @Test
+    void eachRequestAndAnswerIsReadAndWrittenUnchanged() throws IOException {
+        assertUnchanged(OrchestratorTopics.LOAD.requests(), "['blog']");
+        assertUnchanged(OrchestratorTopics.LOAD.answers(), "{'capacity':true,'ready':false,'figures':{'/cpu':12.5}}");
+        assertUnchanged(OrchestratorTopics.NAMES.answers(), "{'names':[{'host':'a.test','port':443}]}");
+    }
+
+    private static <M> void assertUnchanged(Codec<M> codec, String sample) throws IOException {
+        String text = sample.replace('\'', '"');
+        assertThat(codec.encoder().apply(codec.decoder().decode(text))).isEqualTo(text);
     }
 
     private static <M> void echo(Topic<M> topic) {

@@ -1,0 +1,68 @@
+package io.scrimplb.app.monitoring.report;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import io.scrimplb.app.core.peers.Codec;
+import io.scrimplb.app.core.peers.Question;
+import io.scrimplb.seed.io.JsonLimits;
+import io.scrimplb.seed.io.JsonTrees;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
+import org.shredzone.acme4j.toolbox.JSON;
+
+/**
+ * Requests a part of its state from another load balancer. The answer is a JSON array, compressed with gzip.
+ *
+ * @param argument such as the name of an application; may be empty
+ * @param sentMillis since the epoch, by the sender's clock
+ */
+record FleetRequest(FleetPart part, String argument, long sentMillis) {
+    /** Maximum size of a compressed answer. The messages that are queued for one member may take 2 MiB. */
+    private static final int MAX_CHARS = 1_200_000;
+
+    /** Heap that an answer may take when it is parsed. */
+    private static final long MAX_TREE_BYTES = Runtime.getRuntime().maxMemory() / 4;
+
+    /** Maximum size of a decompressed answer, which protects against decompression bombs. */
+    private static final int MAX_BYTES = (int) Math.min(32 << 20, MAX_TREE_BYTES / 4);
+
+    private static final int MAX_QUEUED_REQUESTS = 16;
+    private static final Duration RESEND_INTERVAL = Duration.ofMillis(300);
+
+    private static final JsonTrees JSON = new JsonTrees(
+            JsonLimits.tokens(MAX_TREE_BYTES / JsonLimits.TOKEN_BYTES).build());
+
+    static final Question<FleetRequest, ArrayNode> QUESTION = new Question<>(
+                    "fleet",
+                    Codec.of(FleetRequest.class),
+                    new Codec<>(FleetRequest::compress, FleetRequest::decompress))
+            .withResendInterval(RESEND_INTERVAL)
+            .withMaxChars(MAX_CHARS)
+            .withMaxInProgress(MAX_QUEUED_REQUESTS);
+
+    private static String compress(ArrayNode entries) {
+        ByteArrayOutputStream compressed = new ByteArrayOutputStream();
+        try (GZIPOutputStream out = new GZIPOutputStream(compressed)) {
+            out.write(JSON.writeValueAsBytes(entries));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return Base64.getEncoder().encodeToString(compressed.toByteArray());
+    }
+
+    private static ArrayNode decompress(String text) throws IOException {
+        try (GZIPInputStream in =
+                new GZIPInputStream(new ByteArrayInputStream(Base64.getDecoder().decode(text)))) {
+            byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+            if (bytes.length > MAX_BYTES) {
+                throw new IOException("the answer is too large");
+            }
+            return (ArrayNode) JSON.readTree(bytes);
+        }
+    }
+}
