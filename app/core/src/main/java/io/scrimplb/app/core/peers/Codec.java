@@ -4,7 +4,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * The text form of the messages of a {@link Topic}.
@@ -30,6 +33,21 @@ public record Codec<M>(Function<M, String> encoder, Decoder<M> decoder) {
     public static <M> Codec<M> json(Function<M, JsonNode> writer, Function<JsonNode, M> reader) {
         JsonTrees json = new JsonTrees();
         return new Codec<>(message -> json.text(writer.apply(message)), text -> reader.apply(json.readTree(text)));
+    }
+
+    /** Returns a codec for lists, with one element per line. The text of an element must not contain a line break. */
+    public Codec<List<M>> lines() {
+        return new Codec<>(
+                list -> list.stream()
+                        .map(element -> encoder.apply(element) + '\n')
+                        .collect(Collectors.joining()),
+                text -> {
+                    List<M> list = new ArrayList<>();
+                    for (String line : text.lines().toList()) {
+                        list.add(decoder.decode(line));
+                    }
+                    return list;
+                });
     }
 
     /** Reads a message. Any exception means that it is not valid. */

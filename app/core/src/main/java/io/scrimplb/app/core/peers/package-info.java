@@ -1,6 +1,6 @@
 /**
  * Messages between the load balancers of a cluster. {@link io.scrimplb.app.core.peers.Peers} is the only way to
- * them. Each protocol has its own rules for merging and for choosing a leader.
+ * them. State that they share is kept in a {@link io.scrimplb.app.core.peers.ReplicatedTable}.
  */
 @NullMarked
 package io.scrimplb.app.core.peers;

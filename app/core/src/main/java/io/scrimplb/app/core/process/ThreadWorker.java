@@ -70,6 +70,11 @@ final class ThreadWorker implements Worker {
     }
 
     @Override
+    public long nanoTime() {
+        return System.nanoTime();
+    }
+
+    @Override
     public Scheduled after(Duration delay, Runnable task) {
         Future<?> planned = executor.schedule(() -> failures.run(task), NANOSECONDS.convert(delay), NANOSECONDS);
         return () -> planned.cancel(false);

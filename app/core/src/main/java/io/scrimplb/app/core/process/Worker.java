@@ -54,6 +54,9 @@ public interface Worker extends Executor, AutoCloseable {
      */
     <T> CompletableFuture<T> submit(Callable<T> task);
 
+    /** Returns the time of the monotonic clock that measures this worker's delays, as {@link System#nanoTime} does. */
+    long nanoTime();
+
     /** Runs a task once. A delay of zero or less means soon. */
     Scheduled after(Duration delay, Runnable task);
 

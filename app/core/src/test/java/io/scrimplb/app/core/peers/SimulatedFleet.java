@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /**
  * Load balancers on a {@link SimulatedNetwork} in simulated time, each with a disk in memory, a clock that may be wrong, and real {@link
@@ -206,6 +207,11 @@ public final class SimulatedFleet {
         }
 
         @Override
+        public long nanoTime() {
+            return time.nanoTime();
+        }
+
+        @Override
         public Scheduled after(Duration delay, Runnable task) {
             AtomicBoolean cancelled = new AtomicBoolean();
             time.after(
@@ -250,6 +256,7 @@ public final class SimulatedFleet {
             .setAttributeViews("basic", "posix")
             .setBlockSize(512)
             .build());
+    private final long seed;
     private final ManualWorker time = new ManualWorker();
     private final Consumer<Process> services;
     private final Map<String, Process> processes = new HashMap<>();
@@ -264,6 +271,7 @@ public final class SimulatedFleet {
     public SimulatedFleet(long seed, int size, Consumer<Process> services) {
         // Close seeds give close first numbers.
         this.random = new Random(new Random(seed).nextLong());
+        this.seed = seed;
         this.services = services;
         network.lose(message -> random.nextDouble() < loss
                 || brokenLinks.contains(List.of(hostName(message.from()), hostName(message.to()))));
@@ -276,6 +284,22 @@ public final class SimulatedFleet {
                 () -> Optional.ofNullable(processes.get(id)).ifPresent(process -> process.run(view))));
         for (int i = 0; i < size; i++) {
             hosts.add(new Host("lb-" + (char) ('a' + i)));
+        }
+    }
+
+    /** Returns the seeds to check. {@code -Dscrimp.histories=N} sets their number, and {@code -Dscrimp.test.seed=N} the first seed. */
+    public static IntStream seeds(int defaultCount) {
+        int first = Integer.getInteger("scrimp.test.seed", 0);
+        return IntStream.range(first, first + Integer.getInteger("scrimp.histories", defaultCount));
+    }
+
+    /** Runs a history. If it fails, prints the events and names the seed. */
+    public void check(Runnable history) {
+        try {
+            history.run();
+        } catch (AssertionError | RuntimeException e) {
+            events.forEach(System.out::println);
+            throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
         }
     }
 

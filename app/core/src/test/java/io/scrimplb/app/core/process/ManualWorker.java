@@ -21,6 +21,7 @@ public final class ManualWorker implements Worker {
     private volatile boolean closed;
 
     /** Its time, which begins at 0. */
+    @Override
     public long nanoTime() {
         return nanos;
     }

@@ -42,6 +42,9 @@ public final class SavedState {
     /** The result of the next write; null if none is needed. */
     private @Nullable CompletableFuture<Optional<String>> next;
 
+    /** The result of the most recent call of {@link #save}. */
+    private CompletableFuture<Optional<String>> lastResult = CompletableFuture.completedFuture(Optional.empty());
+
     private final Problems problems = new Problems();
     private volatile boolean unavailable;
     private volatile boolean writing;
@@ -107,7 +110,8 @@ public final class SavedState {
      */
     public synchronized CompletableFuture<Optional<String>> save(Duration delay, Supplier<String> text) {
         if (closed) {
-            return CompletableFuture.completedFuture(Optional.of("this process is about to stop"));
+            lastResult = CompletableFuture.completedFuture(Optional.of("this process is about to stop"));
+            return lastResult;
         }
         latest = text;
         if (next == null || delay.compareTo(plannedDelay) < 0) {
@@ -118,7 +122,16 @@ public final class SavedState {
         if (next == null) {
             next = new CompletableFuture<>();
         }
+        lastResult = next;
         return next;
+    }
+
+    /** Returns the result of saving the latest text. A write that is delayed, or waiting for a retry, starts at once. */
+    public synchronized CompletableFuture<Optional<String>> saved() {
+        if (next != null && !closed) {
+            saveAgain(Duration.ZERO);
+        }
+        return lastResult;
     }
 
     /** Writes the latest text regularly, for a file that says when it was written. */

@@ -3,21 +3,26 @@ package io.scrimplb.app.core.store.credentials;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.peers.Codec;
+import io.scrimplb.app.core.peers.MapStorage;
+import io.scrimplb.app.core.peers.TableDefinition;
+import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.wire.ClaimsJson;
 import io.scrimplb.seed.io.JsonBinding;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BinaryOperator;
-import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The credentials that a load balancer knows, and the ids that are revoked. Both only grow, except for what has long expired, so merging
@@ -44,117 +49,157 @@ final class CredentialTable {
                         IssuedCredential.Kind::name,
                         IssuedCredential.Kind::valueOf);
 
-        static final Codec<Change> CODEC = Codec.json(BINDING::toTree, Change::read);
-
         static Change of(IssuedCredential one) {
             return new Change(List.of(one), Set.of());
         }
 
-        private static Change read(JsonNode json) {
+        List<Entry> entries() {
+            List<Entry> entries = new ArrayList<>();
+            for (String id : revoked) {
+                if (CredentialRef.isId(id)) {
+                    entries.add(new Entry(id, null));
+                }
+            }
+            for (IssuedCredential credential : issued) {
+                entries.add(new Entry(credential.id(), credential));
+            }
+            return entries;
+        }
+
+        private static JsonNode write(List<Entry> entries) {
+            return BINDING.toTree(new Change(issuedIn(entries).toList(), revokedIn(entries)));
+        }
+
+        private static List<Entry> read(JsonNode json) {
             Change change = BINDING.fromTree(json, Change.class);
             for (IssuedCredential credential : change.issued()) {
                 if (!CredentialRef.isId(credential.id())) {
                     throw new IllegalArgumentException("a malformed id");
                 }
             }
-            return change;
+            return change.entries();
         }
     }
 
-    private final Map<String, IssuedCredential> entries = new ConcurrentHashMap<>();
-    private final Set<String> revoked = ConcurrentHashMap.newKeySet();
-
-    /** @return whether anything has changed */
-    boolean merge(Change change, Instant now) {
-        long before = digest();
-        Predicate<IssuedCredential> old =
-                one -> one.isExpired(now.minus(one.isOfConsole() ? KEEP_SESSIONS : KEEP_EXPIRED));
-        entries.values().removeIf(old);
-        change.revoked().stream().filter(CredentialRef::isId).forEach(revoked::add);
-        for (IssuedCredential one : change.issued()) {
-            if (!old.test(one) && (entries.containsKey(one.id()) || entries.size() < 2 * MAX_ENTRIES)) {
-                entries.merge(one.id(), one, BinaryOperator.maxBy(IssuedCredential.PRECEDENCE));
-            }
+    /** @param issued null if the entry revokes the ID */
+    record Entry(String id, @Nullable IssuedCredential issued) {
+        boolean isIssued() {
+            return issued != null;
         }
+
+        /** Revocations sort first, so a load balancer that catches up never has a credential without its revocation. */
+        private String key() {
+            return issued == null ? REVOCATION_PREFIX + id : id;
+        }
+
+        private long version() {
+            return issued == null
+                    ? 0
+                    : Objects.hash(
+                            issued.created().toEpochMilli(),
+                            issued.expires().map(Instant::getEpochSecond),
+                            issued.name(),
+                            issued.kind().name());
+        }
+
+        private Entry merge(Entry other) {
+            return issued != null
+                            && other.issued != null
+                            && IssuedCredential.PRECEDENCE.compare(issued, other.issued) < 0
+                    ? other
+                    : this;
+        }
+
+        private boolean isObsolete(Instant now) {
+            return issued != null && issued.isExpired(now.minus(issued.isOfConsole() ? KEEP_SESSIONS : KEEP_EXPIRED));
+        }
+    }
+
+    private static final String REVOCATION_PREFIX = "!";
+
+    static final TableDefinition<Entry> DEFINITION = TableDefinition.of(
+                    "credentials", Codec.json(Change::write, Change::read), Entry::key, Entry::version)
+            .withInterval(Duration.ofSeconds(20));
+
+    private final MapStorage<Entry> storage;
+
+    CredentialTable(SavedState file, InstantSource clock) {
+        storage = new MapStorage<>(DEFINITION, Entry::merge, file, 2 * MAX_ENTRIES);
+        storage.limitOnly(Entry::isIssued);
+        storage.expireIf(entry -> entry.isObsolete(clock.instant()));
+        storage.onChange(changed -> revokeSecondUses());
+    }
+
+    MapStorage<Entry> storage() {
+        return storage;
+    }
+
+    /** Reads the file of an earlier run. Blocks. */
+    void load() {
+        storage.load();
         revokeSecondUses();
-        return digest() != before;
+    }
+
+    private static Stream<IssuedCredential> issuedIn(Collection<Entry> entries) {
+        return entries.stream().map(Entry::issued).filter(Objects::nonNull);
+    }
+
+    private static Set<String> revokedIn(Collection<Entry> entries) {
+        return entries.stream()
+                .filter(entry -> !entry.isIssued())
+                .map(Entry::id)
+                .collect(Collectors.toSet());
     }
 
     /** Load balancers that could not reach each other may have accepted one invitation or ticket twice. The first use stays. */
     private void revokeSecondUses() {
         Set<String> used = new HashSet<>();
-        all().stream()
-                .filter(one -> one.kind() == IssuedCredential.Kind.MACHINE
-                        && !one.parent().isEmpty())
-                .filter(machine -> !used.add(machine.parent()) || revoked.contains(machine.parent()))
-                .forEach(machine -> revoked.add(machine.id()));
-        all().stream()
-                .filter(one -> one.isOfConsole() && !one.parent().isEmpty() && !used.add(one.parent()))
-                .forEach(session -> entries.put(session.id(), session.ended()));
+        List<Entry> corrections = new ArrayList<>();
+        for (IssuedCredential credential : all()) {
+            String parent = credential.parent();
+            if (parent.isEmpty()) {
+                continue;
+            }
+            if (credential.kind() == IssuedCredential.Kind.MACHINE && (!used.add(parent) || isRevoked(parent))) {
+                corrections.add(new Entry(credential.id(), null));
+            } else if (credential.isOfConsole() && !used.add(parent)) {
+                corrections.add(new Entry(credential.id(), credential.ended()));
+            }
+        }
+        storage.merge(corrections);
     }
 
     Optional<IssuedCredential> find(String id) {
-        return Optional.ofNullable(entries.get(id));
+        return storage.get(id).map(Entry::issued);
     }
 
     /** The oldest first. */
     List<IssuedCredential> all() {
-        return entries.values().stream()
+        return issuedIn(storage.values())
                 .sorted(Comparator.comparing(IssuedCredential::created).thenComparing(IssuedCredential::id))
                 .toList();
     }
 
     /** The machines that have enrolled with an invitation or a token, or the sessions of a ticket. */
     List<IssuedCredential> machinesOf(String id) {
-        return entries.values().stream().filter(one -> one.parent().equals(id)).toList();
+        return issuedIn(storage.values()).filter(one -> one.parent().equals(id)).toList();
     }
 
     /** Whether certificates or tokens with this id were issued by a load balancer, or seen before a rotation. */
     boolean lists(String credential) {
-        return entries.containsKey(credential) || !machinesOf(credential).isEmpty();
+        return find(credential).isPresent() || !machinesOf(credential).isEmpty();
     }
 
     /** Tickets and sessions have limits of their own. */
     boolean isFull() {
-        return entries.values().stream().filter(one -> !one.isOfConsole()).count() >= MAX_ENTRIES;
+        return issuedIn(storage.values()).filter(one -> !one.isOfConsole()).count() >= MAX_ENTRIES;
     }
 
     boolean isRevoked(String id) {
-        return revoked.contains(id);
+        return storage.get(REVOCATION_PREFIX + id).isPresent();
     }
 
     Set<String> revoked() {
-        return Set.copyOf(revoked);
-    }
-
-    /** The same on load balancers that have the same content. */
-    long digest() {
-        long sum = 0;
-        for (IssuedCredential one : entries.values()) {
-            sum += hash(one.id())
-                    ^ Objects.hash(
-                            one.created().toEpochMilli(),
-                            one.expires().map(Instant::getEpochSecond),
-                            one.name(),
-                            one.kind().name());
-        }
-        return sum + revocationsDigest();
-    }
-
-    /**
-     * Returns a digest that is equal on all load balancers that know the same revocations. Unlike {@link #digest}, it
-     * does not depend on their clocks.
-     */
-    long revocationsDigest() {
-        long sum = 0;
-        for (String id : revoked) {
-            sum += Long.reverse(hash(id));
-        }
-        return sum;
-    }
-
-    /** An id is a hash already. */
-    private static long hash(String id) {
-        return Long.parseUnsignedLong(id, 0, Long.BYTES * 2, 16);
+        return revokedIn(storage.values());
     }
 }

@@ -2,12 +2,19 @@ package io.scrimplb.app.core.store.credentials;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.peers.TableSimulation;
+import io.scrimplb.app.core.process.ManualWorker;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.core.store.credentials.CredentialTable.Change;
 import io.scrimplb.app.core.store.credentials.IssuedCredential.Kind;
 import io.scrimplb.membership.Claims;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** What load balancers make of the sessions that they have begun and ended apart from each other. */
@@ -15,8 +22,18 @@ final class CredentialTableTest {
     private static final Instant NOW = Instant.parse("2030-01-01T00:00:00Z");
     private static final Instant END = NOW.plus(Duration.ofDays(7));
 
-    private final CredentialTable one = new CredentialTable();
-    private final CredentialTable other = new CredentialTable();
+    private Instant now = NOW;
+    private final CredentialTable one = table();
+    private final CredentialTable other = table();
+
+    private CredentialTable table() {
+        var files = new SavedStates(new StateDirectory(Path.of("unused")), name -> new ManualWorker());
+        return new CredentialTable(files.file("credentials.json", ""), () -> now);
+    }
+
+    private static long digest(CredentialTable table) {
+        return table.storage().read().join().get(0).digest();
+    }
 
     private static IssuedCredential session(String digit, Instant created) {
         return new IssuedCredential(
@@ -31,17 +48,33 @@ final class CredentialTableTest {
                 Optional.of(END));
     }
 
-    private void meet(Instant now) {
+    @Test
+    void revocationsSurviveFaults() {
+        TableSimulation.of((process, context) -> {
+                    var store = new CredentialStore(
+                            process.peers, process.roster, process.files, process.worker(), process.clock);
+                    store.open(context);
+                    return new TableSimulation.Replica(
+                            number -> store.update(
+                                    () -> store.write(new Change(List.of(), Set.of("%032x".formatted(number))))),
+                            number -> store.table().isRevoked("%032x".formatted(number)),
+                            store.table()::revoked);
+                })
+                .run();
+    }
+
+    private void meet(Instant time) {
+        now = time;
         Change ofOne = new Change(one.all(), one.revoked());
-        one.merge(new Change(other.all(), other.revoked()), now);
-        other.merge(ofOne, now);
+        one.storage().merge(new Change(other.all(), other.revoked()).entries());
+        other.storage().merge(ofOne.entries());
         assertThat(one.all()).isEqualTo(other.all());
     }
 
     @Test
     void ofTwoSessionsOfOneTicketOnlyTheFirstGoesOn() {
-        one.merge(Change.of(session("2", NOW)), NOW);
-        other.merge(Change.of(session("1", NOW.plusMillis(1))), NOW);
+        one.storage().merge(Change.of(session("2", NOW)).entries());
+        other.storage().merge(Change.of(session("1", NOW.plusMillis(1))).entries());
 
         meet(NOW);
 
@@ -50,10 +83,10 @@ final class CredentialTableTest {
 
     @Test
     void anEndedSessionDoesNotComeBackAndLeavesNothingBehind() {
-        one.merge(Change.of(session("1", NOW)), NOW);
+        one.storage().merge(Change.of(session("1", NOW)).entries());
         meet(NOW);
-        one.merge(Change.of(session("1", NOW).ended()), NOW);
-        assertThat(one.digest()).isNotEqualTo(other.digest());
+        one.storage().merge(Change.of(session("1", NOW).ended()).entries());
+        assertThat(digest(one)).isNotEqualTo(digest(other));
 
         meet(NOW);
         assertThat(other.all()).extracting(IssuedCredential::kind).containsExactly(Kind.ENDED_SESSION);

@@ -179,7 +179,7 @@ class EnrollmentTest {
     @Test
     void anAnswerWhoseRevocationsWereLostIsNotEnough() {
         assertCatchesUpOnlyAfterTheLossOf(
-                message -> message.from().equals("one") && !message.topic().equals("credentials-digest"));
+                message -> message.from().equals("one") && !message.topic().startsWith("credentials-digest"));
     }
 
     private void assertCatchesUpOnlyAfterTheLossOf(Predicate<SimulatedNetwork.Message> lost) {
@@ -219,15 +219,18 @@ class EnrollmentTest {
         assertThat(two.store.table().isRevoked(machine.id())).isFalse();
 
         network.lose(message -> false);
-        worker.advance(CredentialStore.COMPARE);
+        worker.advance(CredentialTable.DEFINITION.timing().interval());
         network.leave("one");
         network.leave("two");
         two.files.close();
 
-        assertThat(Change.CODEC
+        assertThat(CredentialTable.DEFINITION
+                        .codec()
                         .encoder()
                         .apply(new Change(
-                                two.store.table().all(), two.store.table().revoked())))
+                                        two.store.table().all(),
+                                        two.store.table().revoked())
+                                .entries()))
                 .contains(machine.id());
         var restarted = new CredentialStore(
                 new Peers(),
@@ -337,7 +340,7 @@ class EnrollmentTest {
         assertThat(two.store.table().all()).hasSizeLessThanOrEqualTo(2 * CredentialTable.MAX_ENTRIES);
 
         clock.advance(EnrollmentService.TOKEN_MACHINE_LIFE.plus(CredentialTable.KEEP_EXPIRED));
-        worker.advance(CredentialStore.COMPARE);
+        worker.advance(CredentialTable.DEFINITION.timing().interval());
         assertThat(two.store.table().all()).extracting(IssuedCredential::id).containsExactly(invited.id());
     }
 
@@ -357,6 +360,6 @@ class EnrollmentTest {
                         .limit(machines)
                         .toList(),
                 Set.of()));
-        worker.advance(CredentialStore.COMPARE);
+        worker.advance(CredentialTable.DEFINITION.timing().interval());
     }
 }

@@ -1,0 +1,204 @@
+package io.scrimplb.app.core.peers;
+
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.membership.Member;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * State that all load balancers share. Each load balancer accepts changes, even during a partition, and the copies
+ * converge because their {@link TableStorage} merges entries in any order. This class sends changes, collects the
+ * acknowledgements that they are on disk, repairs lost messages, and catches up after a start or a pause.
+ *
+ * <p>All time and threads come from the worker. A single load balancer runs no periodic task. The methods are
+ * thread-safe unless they say that they must be called on the worker.
+ */
+public final class ReplicatedTable<V> implements AutoCloseable {
+    private final TableDefinition<V> definition;
+    private final TableStorage<V> storage;
+    private final Peers peers;
+    private final Roster roster;
+    private final Worker worker;
+    private final TableExchange<V> exchange;
+
+    /** The answer is empty if the entries are on disk, and otherwise gives the reason. */
+    private final Question<List<V>, String> writeQuestion;
+
+    private final Set<Write> writes = ConcurrentHashMap.newKeySet();
+
+    public ReplicatedTable(
+            TableDefinition<V> definition, TableStorage<V> storage, Peers peers, Roster roster, Worker worker) {
+        this.definition = definition;
+        this.storage = storage;
+        this.peers = peers;
+        this.roster = roster;
+        this.worker = worker;
+        this.exchange = new TableExchange<>(definition, storage, peers, worker);
+        this.writeQuestion = new Question<>(definition.name() + "-write", definition.codec(), Codec.TEXT)
+                .withMaxChars(definition.maxMessageChars());
+    }
+
+    /** Starts replicating a table that clients do not wait for. Load the storage first. */
+    public void open() {
+        open(null);
+    }
+
+    /**
+     * Starts replicating. After a start or a pause, the load balancer is not ready until it {@link #isCaughtUp}.
+     *
+     * @param notReadyReason what the readiness check reports in the meantime
+     */
+    public void open(FeatureContext context, String notReadyReason) {
+        context.addCatchUpCheck(() -> isCaughtUp() ? List.of() : List.of(notReadyReason));
+        open(new TableExchange.Readiness(
+                context::isCaughtUp, () -> !roster.unreachable().isEmpty()));
+    }
+
+    private void open(TableExchange.@Nullable Readiness readiness) {
+        peers.answerLater(writeQuestion, worker, this::answerWrite);
+        exchange.open(readiness);
+    }
+
+    /** Ignores the entries of a peer, and does not acknowledge them, for as long as it fails a check. */
+    public void acceptOnlyFrom(Predicate<Member> check) {
+        exchange.acceptOnlyFrom(check);
+    }
+
+    /**
+     * Returns whether the entries of every peer have been fetched since the start or the last pause, except from peers
+     * that have timed out. A peer that joins a load balancer which is already serving does not change the result.
+     */
+    public boolean isCaughtUp() {
+        return exchange.isCaughtUp();
+    }
+
+    /** Returns a future that completes when the table has caught up with the peers in the first view of the cluster. */
+    public CompletableFuture<?> firstCatchUp() {
+        return exchange.firstCatchUp();
+    }
+
+    /**
+     * Merges entries into the storage of all load balancers. Must be called on the worker.
+     *
+     * @return a future that completes, on any thread, when all load balancers in the cluster have reported whether the
+     *     entries are on their disk, or after the timeout. It fails if the local merge fails
+     */
+    public CompletableFuture<Replication> put(List<V> entries, Duration timeout) {
+        return new Write().start(entries, store(Optional.empty(), entries), timeout);
+    }
+
+    /** As {@link #put}, for entries that the local storage already contains. */
+    public CompletableFuture<Replication> replicate(List<V> entries, Duration timeout) {
+        return new Write().start(entries, storage.saved(), timeout);
+    }
+
+    /** Sends entries of the local storage once, without acknowledgement. Each entry must fit into one message. */
+    public void push(List<V> entries) {
+        exchange.push(entries);
+    }
+
+    private CompletableFuture<String> answerWrite(Member sender, List<V> entries) {
+        if (!exchange.accepts(sender)) {
+            return Peers.noAnswer();
+        }
+        return store(Optional.of(sender), entries).thenApply(failure -> failure.orElse(""));
+    }
+
+    private CompletableFuture<Optional<String>> store(Optional<Member> sender, List<V> entries) {
+        return storage.merge(sender, entries).thenComposeAsync(merged -> storage.saved(), worker);
+    }
+
+    /** Completes all pending writes with the acknowledgements received so far. Close the worker first. */
+    @Override
+    public void close() {
+        for (Write write : writes) {
+            write.finish();
+        }
+    }
+
+    /** A change that is waiting for acknowledgements. */
+    private final class Write {
+        private final CompletableFuture<Replication> result = new CompletableFuture<>();
+
+        /** The IDs of the peers that have answered every batch. */
+        private final Set<String> answered = ConcurrentHashMap.newKeySet();
+
+        /** Why peers could not save the change, by ID. */
+        private final Map<String, String> failures = new ConcurrentHashMap<>();
+
+        private volatile Optional<String> localFailure = Optional.of("the disk does not respond");
+
+        CompletableFuture<Replication> start(
+                List<V> entries, CompletableFuture<Optional<String>> saved, Duration timeout) {
+            writes.add(this);
+            Worker.Scheduled deadline = worker.after(timeout, this::finish);
+            List<CompletableFuture<?>> answers = new ArrayList<>();
+            answers.add(saved.whenComplete((failure, thrown) -> {
+                if (thrown == null) {
+                    localFailure = failure;
+                } else {
+                    result.completeExceptionally(thrown);
+                }
+            }));
+            for (String id : peers.otherIds()) {
+                answers.add(send(id, entries, timeout));
+            }
+            var unused = CompletableFuture.allOf(answers.toArray(new CompletableFuture<?>[0]))
+                    .whenComplete((done, thrown) -> {
+                        deadline.cancel();
+                        finish();
+                    });
+            return result;
+        }
+
+        /** Sends all batches at once, so that the peer can save them together. */
+        private CompletableFuture<?> send(String id, List<V> entries, Duration timeout) {
+            CompletableFuture<Boolean> answeredAll = CompletableFuture.completedFuture(true);
+            int sent = 0;
+            do {
+                List<V> batch = definition.firstBatch(entries.subList(sent, entries.size()));
+                sent += batch.size();
+                answeredAll = answeredAll.thenCombine(
+                        peers.ask(writeQuestion, List.of(id), batch, timeout, worker), (soFar, answers) -> {
+                            String failure = answers.getOrDefault(id, "");
+                            if (!failure.isEmpty()) {
+                                failures.put(id, failure);
+                            }
+                            return soFar && answers.containsKey(id);
+                        });
+            } while (sent < entries.size());
+            return answeredAll.thenAccept(complete -> {
+                if (complete) {
+                    answered.add(id);
+                }
+            });
+        }
+
+        void finish() {
+            if (!writes.remove(this)) {
+                return;
+            }
+            Optional<PeerView> view = peers.view();
+            // A peer's failure is recorded before the peer counts as finished, so the order of these copies matters.
+            Set<String> finished = Set.copyOf(answered);
+            Map<String, String> reasons = new HashMap<>(failures);
+            localFailure.ifPresent(
+                    failure -> reasons.put(view.isPresent() ? view.get().self().id() : "this load balancer", failure));
+            reasons.replaceAll((id, failure) -> "cannot save it: " + failure);
+            result.complete(
+                    view.isEmpty() && !reasons.isEmpty()
+                            ? new Replication(Set.of(), reasons)
+                            : roster.replication(finished, reasons));
+        }
+    }
+}

@@ -1,0 +1,149 @@
+package io.scrimplb.app.core.peers;
+
+import io.scrimplb.proxy.balance.SplitMix;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+/**
+ * Describes the entries of a {@link ReplicatedTable}, and how load balancers exchange them.
+ *
+ * @param name the prefix of the table's topics; at most 16 characters
+ * @param key identifies an entry; never empty
+ * @param version returns a number that differs between different entries with the same key, such as a timestamp or a
+ *     {@link #hash}. It is only compared for equality
+ * @param maxEntryChars the maximum length of an encoded entry
+ */
+public record TableDefinition<V>(
+        String name,
+        Codec<List<V>> codec,
+        Function<V, String> key,
+        ToLongFunction<V> version,
+        Fetch fetch,
+        Timing timing,
+        int maxEntryChars) {
+    /** Maximum length of a batch of several entries. The rest of a message is left for its header. */
+    static final int BATCH_CHARS = Topic.MAX_CHARS - 2_000;
+
+    /** Selects the entries that a load balancer fetches from a peer. */
+    public enum Fetch {
+        /** The entries that differ from the local ones. An entry that was rejected is fetched again next time. */
+        DIFFERENCES,
+        /** As {@link #DIFFERENCES}, but only if the peer's table has changed since it was last fetched. */
+        NEW_DIFFERENCES,
+        /** All entries, because they also report on their sender and are informative even if they are equal. */
+        EVERYTHING
+    }
+
+    /**
+     * @param interval the time between the comparisons that repair lost messages
+     * @param timeout how long to wait for each answer during a comparison. A load balancer that is catching up then
+     *     stops waiting for that peer
+     */
+    public record Timing(Duration interval, Duration timeout) {}
+
+    /** Defines a table whose entries are records, encoded as one JSON object per line. */
+    public static <V extends Record> TableDefinition<V> of(String name, Class<V> type, Function<V, String> key) {
+        return of(name, Codec.of(type).lines(), key);
+    }
+
+    /** Defines a table in which the version of an entry is the hash of its encoded form. */
+    public static <V> TableDefinition<V> of(String name, Codec<List<V>> codec, Function<V, String> key) {
+        return of(name, codec, key, entry -> hash(codec.encoder().apply(List.of(entry))));
+    }
+
+    /** Defines a table that is compared every 10 seconds, with a timeout of 5 seconds. */
+    public static <V> TableDefinition<V> of(
+            String name, Codec<List<V>> codec, Function<V, String> key, ToLongFunction<V> version) {
+        Timing timing = new Timing(Duration.ofSeconds(10), Duration.ofSeconds(5));
+        return new TableDefinition<>(name, codec, key, version, Fetch.DIFFERENCES, timing, Topic.MAX_CHARS);
+    }
+
+    public TableDefinition<V> withFetch(Fetch selection) {
+        return new TableDefinition<>(name, codec, key, version, selection, timing, maxEntryChars);
+    }
+
+    public TableDefinition<V> withInterval(Duration interval) {
+        return new TableDefinition<>(
+                name, codec, key, version, fetch, new Timing(interval, timing.timeout()), maxEntryChars);
+    }
+
+    public TableDefinition<V> withTimeout(Duration timeout) {
+        return new TableDefinition<>(
+                name, codec, key, version, fetch, new Timing(timing.interval(), timeout), maxEntryChars);
+    }
+
+    public TableDefinition<V> withMaxEntryChars(int chars) {
+        return new TableDefinition<>(name, codec, key, version, fetch, timing, chars);
+    }
+
+    /** Returns a 64-bit hash that is the same in every process. It is not cryptographic. */
+    public static long hash(String text) {
+        long hash = text.length();
+        for (int i = 0; i < text.length(); i++) {
+            hash = SplitMix.mix(hash + text.charAt(i));
+        }
+        return hash;
+    }
+
+    /**
+     * Copies entries into a single shard, for {@link TableStorage#read}. The shard is sorted and hashed on first use,
+     * so a large table should keep the result until it changes.
+     */
+    public List<TableStorage.Shard<V>> snapshot(Collection<V> entries) {
+        return List.of(new ListShard<>(this, entries));
+    }
+
+    long fingerprint(V entry) {
+        return SplitMix.mix(hash(key.apply(entry)) + version.applyAsLong(entry));
+    }
+
+    /** Returns the maximum length of a request or an answer that contains a batch. */
+    int maxMessageChars() {
+        return maxEntryChars + Topic.MAX_CHARS;
+    }
+
+    /** Returns a prefix of {@code entries} that fits into one message, or else the first entry alone. */
+    List<V> firstBatch(List<V> entries) {
+        int count = Math.min(1, entries.size());
+        while (count < entries.size()) {
+            int doubled = Math.min(2 * count, entries.size());
+            if (codec.encoder().apply(entries.subList(0, doubled)).length() > BATCH_CHARS) {
+                break;
+            }
+            count = doubled;
+        }
+        return entries.subList(0, count);
+    }
+
+    private static final class ListShard<V> implements TableStorage.Shard<V> {
+        private final TableDefinition<V> definition;
+        private final List<V> entries;
+        private long digest;
+
+        ListShard(TableDefinition<V> definition, Collection<V> entries) {
+            this.definition = definition;
+            this.entries = new ArrayList<>(entries);
+        }
+
+        @Override
+        public long digest() {
+            if (digest == 0) {
+                digest = entries.stream().mapToLong(definition::fingerprint).sum();
+            }
+            return digest;
+        }
+
+        @Override
+        public Stream<V> entriesAfter(String key) {
+            entries.sort(Comparator.comparing(definition.key()));
+            return entries.stream()
+                    .dropWhile(entry -> definition.key().apply(entry).compareTo(key) <= 0);
+        }
+    }
+}

@@ -1,0 +1,450 @@
+package io.scrimplb.app.core.peers;
+
+import io.scrimplb.app.core.peers.TableStorage.Shard;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.membership.Member;
+import java.io.IOException;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the copies of a table equal (anti-entropy; Demers et al., "Epidemic algorithms for replicated database
+ * maintenance", 1987). Changes are pushed at once. Because a push can be lost, each load balancer also compares its
+ * copy with that of every peer: when the peer joins, at regular intervals, and after this process was paused.
+ *
+ * <p>A comparison asks for the digests of the peer's shards, and then fetches each differing shard page by page. A
+ * request lists the fingerprints of the local entries in a range of keys, so that only the differing entries are sent.
+ * The next page is requested after the previous one is in force, so a large table cannot fill a queue.
+ *
+ * <p>Thread-safe. The private methods run on the worker, unless they say otherwise.
+ */
+final class TableExchange<V> {
+    /** Maximum number of fingerprints in a request, which then has about 20 kB. */
+    private static final int MAX_FINGERPRINTS = 1_000;
+
+    /** Maximum number of entries in a page. */
+    private static final int MAX_PAGE_ENTRIES = 512;
+
+    /** How often a request is sent before it times out. */
+    private static final int ATTEMPTS = 20;
+
+    private static final Duration PAUSE_CHECK_INTERVAL = Duration.ofSeconds(1);
+
+    private static final Logger log = LoggerFactory.getLogger(TableExchange.class);
+
+    /** @param mutual asks the peer to start a comparison too, because it may not have noticed that it was away */
+    private record DigestRequest(boolean mutual) {}
+
+    private record Digests(List<Long> shards) {}
+
+    /**
+     * @param after the exclusive start of the range of keys
+     * @param last the inclusive end of the range, or empty for the end of the shard
+     * @param known the fingerprints of the entries that the requester has in this range
+     */
+    private record PageRequest(int shard, String after, String last, List<Long> known) {
+        PageRequest {
+            if (known.size() > MAX_FINGERPRINTS) {
+                throw new IllegalArgumentException("too many fingerprints");
+            }
+        }
+    }
+
+    /** @param last the key after which the next page starts, or empty at the end of the shard */
+    private record Page<V>(String last, List<V> entries) {}
+
+    private final TableDefinition<V> definition;
+    private final TableStorage<V> storage;
+    private final Peers peers;
+    private final Worker worker;
+    private final Topic<List<V>> pushes;
+    private final Question<DigestRequest, Digests> digestQuestion;
+    private final Question<PageRequest, Page<V>> pageQuestion;
+    private final CompletableFuture<Boolean> firstCatchUp = new CompletableFuture<>();
+
+    /** The IDs of the peers whose entries this load balancer needs before it has caught up. */
+    private final Set<String> awaited = ConcurrentHashMap.newKeySet();
+
+    /** The number of views that will add to {@link #awaited} when the worker gets to them. */
+    private final AtomicInteger awaitedViews = new AtomicInteger();
+
+    private volatile @Nullable Predicate<Member> trusted;
+    private volatile @Nullable Readiness readiness;
+
+    /** Null while a pause could not make this load balancer miss anything. */
+    private volatile @Nullable PauseDetector pauses;
+
+    /** Used only by the cluster's thread. */
+    private boolean viewed;
+
+    // Used only by the worker. The keys are the IDs of peers.
+    private final Map<String, Comparison> running = new HashMap<>();
+    private final Map<String, Comparison> completed = new HashMap<>();
+    private List<Member> others = List.of();
+    private boolean reportedLongEntry;
+    private Worker.@Nullable Scheduled comparisons;
+    private Worker.Scheduled pauseChecks = Worker.Scheduled.NONE;
+
+    /**
+     * Connects a table to the readiness of its load balancer.
+     *
+     * @param isCaughtUp whether all shared state is up to date. If so, a peer that joins is not waited for
+     * @param hasUnreachablePeers whether load balancers outside the view may be accepting changes
+     */
+    record Readiness(BooleanSupplier isCaughtUp, BooleanSupplier hasUnreachablePeers) {}
+
+    TableExchange(TableDefinition<V> definition, TableStorage<V> storage, Peers peers, Worker worker) {
+        this.definition = definition;
+        this.storage = storage;
+        this.peers = peers;
+        this.worker = worker;
+        String name = definition.name();
+        Duration resendInterval = definition.timing().timeout().dividedBy(ATTEMPTS);
+        this.pushes = peers.topic(name, definition.codec());
+        this.digestQuestion = new Question<>(name + "-digest", Codec.of(DigestRequest.class), Codec.of(Digests.class))
+                .withResendInterval(resendInterval);
+        this.pageQuestion = new Question<>(
+                        name + "-page", Codec.of(PageRequest.class), new Codec<>(this::encode, this::decode))
+                .withResendInterval(resendInterval)
+                .withMaxChars(definition.maxMessageChars());
+    }
+
+    private String encode(Page<V> page) {
+        return URLEncoder.encode(page.last(), StandardCharsets.UTF_8)
+                + ' '
+                + definition.codec().encoder().apply(page.entries());
+    }
+
+    private Page<V> decode(String text) throws IOException {
+        String[] parts = text.split(" ", 2);
+        return new Page<>(
+                URLDecoder.decode(parts[0], StandardCharsets.UTF_8),
+                definition.codec().decoder().decode(parts[1]));
+    }
+
+    /** @param gate null if clients do not wait for this table after a pause */
+    void open(@Nullable Readiness gate) {
+        readiness = gate;
+        pushes.subscribe(worker, this::merge);
+        peers.answerLater(digestQuestion, worker, this::answerDigests);
+        peers.answerLater(pageQuestion, worker, this::answerPage);
+        peers.watch(Runnable::run, this::viewChanged);
+    }
+
+    void acceptOnlyFrom(Predicate<Member> check) {
+        trusted = check;
+    }
+
+    boolean accepts(Member sender) {
+        Predicate<Member> check = trusted;
+        return check == null || check.test(sender);
+    }
+
+    private void merge(Member sender, List<V> entries) {
+        if (accepts(sender)) {
+            var unused = storage.merge(Optional.of(sender), entries);
+        }
+    }
+
+    void push(List<V> entries) {
+        pushes.sendSplit(peers.otherIds(), entries, Function.identity());
+    }
+
+    boolean isCaughtUp() {
+        return !isStale() && awaitedViews.get() == 0 && awaited.isEmpty();
+    }
+
+    CompletableFuture<?> firstCatchUp() {
+        return firstCatchUp;
+    }
+
+    /** Runs on any thread. */
+    private boolean isStale() {
+        PauseDetector detector = pauses;
+        return detector != null && detector.isStale() && needsPauseChecks();
+    }
+
+    /** Runs on any thread. */
+    private boolean needsPauseChecks() {
+        Readiness gate = readiness;
+        return gate != null
+                && (!peers.otherIds().isEmpty() || gate.hasUnreachablePeers().getAsBoolean());
+    }
+
+    /** Runs on the cluster's thread, so that the load balancer is not ready between a view and its comparisons. */
+    private void viewChanged(PeerView view) {
+        boolean first = !viewed;
+        viewed = true;
+        if (first && view.joined().isEmpty()) {
+            firstCatchUp.complete(true);
+        }
+        if (view.joined().isEmpty() && view.left().isEmpty() && !(first && needsPauseChecks())) {
+            // In particular, a single load balancer starts no thread.
+            return;
+        }
+        Readiness gate = readiness;
+        boolean waits = !view.joined().isEmpty()
+                && (first || !(gate == null ? isCaughtUp() : gate.isCaughtUp().getAsBoolean()));
+        if (waits) {
+            awaitedViews.incrementAndGet();
+        }
+        worker.execute(() -> follow(view, waits));
+    }
+
+    private void follow(PeerView view, boolean waits) {
+        others = view.others();
+        if (waits) {
+            awaited.addAll(view.otherIds());
+            awaitedViews.decrementAndGet();
+        }
+        for (Member peer : view.left()) {
+            running.remove(peer.id());
+            completed.remove(peer.id());
+            stopWaitingFor(peer);
+        }
+        updateTimers();
+        for (Member peer : waits ? others : view.joined()) {
+            new Comparison(peer).start(true);
+        }
+    }
+
+    private void updateTimers() {
+        if (comparisons == null && !others.isEmpty()) {
+            comparisons = worker.every(definition.timing().interval(), () -> others.forEach(this::compareWith));
+        } else if (comparisons != null && others.isEmpty()) {
+            comparisons.cancel();
+            comparisons = null;
+        }
+        if (!needsPauseChecks()) {
+            pauseChecks.cancel();
+            pauses = null;
+        } else if (pauses == null) {
+            pauses = new PauseDetector(this::millis);
+            pauseChecks = worker.every(PAUSE_CHECK_INTERVAL, this::checkForPause);
+        }
+    }
+
+    private void checkForPause() {
+        updateTimers();
+        if (isStale()) {
+            others.forEach(this::compareWith);
+        }
+    }
+
+    private void compareWith(Member peer) {
+        if (!running.containsKey(peer.id())) {
+            new Comparison(peer).start(false);
+        }
+    }
+
+    private void stopWaitingFor(Member peer) {
+        if (awaited.remove(peer.id()) && awaited.isEmpty()) {
+            firstCatchUp.complete(true);
+        }
+    }
+
+    private long millis() {
+        return TimeUnit.NANOSECONDS.toMillis(worker.nanoTime());
+    }
+
+    /** Applies a function to the current shards, on the worker. */
+    private <T> CompletableFuture<T> read(Function<List<Shard<V>>, T> reader) {
+        CompletableFuture<List<Shard<V>>> shards = storage.read();
+        return shards.isDone() ? shards.thenApply(reader) : shards.thenApplyAsync(reader, worker);
+    }
+
+    private CompletableFuture<Digests> answerDigests(Member requester, DigestRequest request) {
+        if (request.mutual() && others.contains(requester)) {
+            compareWith(requester);
+        }
+        return read(shards -> new Digests(shards.stream().map(Shard::digest).toList()));
+    }
+
+    private CompletableFuture<Page<V>> answerPage(Member requester, PageRequest request) {
+        Set<Long> known = new HashSet<>(request.known());
+        return read(shards -> {
+            List<V> missing = shards.get(request.shard())
+                    .entriesAfter(request.after())
+                    .takeWhile(entry -> request.last().isEmpty()
+                            || definition.key().apply(entry).compareTo(request.last()) <= 0)
+                    .filter(entry -> !known.contains(definition.fingerprint(entry)))
+                    .limit(MAX_PAGE_ENTRIES)
+                    .toList();
+            List<V> batch = definition.firstBatch(missing);
+            boolean coversRange = batch.size() == missing.size() && batch.size() < MAX_PAGE_ENTRIES;
+            // An entry that cannot be sent must not hold up the entries after it.
+            boolean tooLong = batch.size() == 1
+                    && definition.codec().encoder().apply(batch).length() > definition.maxEntryChars();
+            if (tooLong && !reportedLongEntry) {
+                reportedLongEntry = true;
+                log.warn("an entry of the table {} is too long to be sent to other load balancers", definition.name());
+            }
+            return new Page<>(coversRange ? request.last() : lastKey(batch), tooLong ? List.of() : batch);
+        });
+    }
+
+    private String lastKey(List<V> entries) {
+        return definition.key().apply(entries.get(entries.size() - 1));
+    }
+
+    /** One attempt to fetch everything that a peer has. It supersedes an attempt that is still running. */
+    private final class Comparison {
+        private final Member peer;
+        private final long startMillis = millis();
+        private List<Long> digests = List.of();
+        private int unfinishedShards;
+
+        Comparison(Member peer) {
+            this.peer = peer;
+        }
+
+        void start(boolean mutual) {
+            running.put(peer.id(), this);
+            runStep(() -> askForDigests(mutual));
+        }
+
+        private void askForDigests(boolean mutual) {
+            ask(digestQuestion, new DigestRequest(mutual), answer -> {
+                digests = answer.shards();
+                if (isStale()) {
+                    // Fetching a large table can take longer than the pause detector waits.
+                    awaited.add(peer.id());
+                }
+                if (digests.stream().allMatch(digest -> digest == 0)) {
+                    complete();
+                } else {
+                    continueAfter(storage.read(), this::fetchShards);
+                }
+            });
+        }
+
+        private void fetchShards(List<Shard<V>> local) {
+            List<Integer> needed = IntStream.range(0, Math.min(local.size(), digests.size()))
+                    .filter(index -> needsShard(digests.get(index), local.get(index)))
+                    .boxed()
+                    .toList();
+            unfinishedShards = needed.size();
+            needed.forEach(index -> fetchPage(index, local.get(index), ""));
+            if (needed.isEmpty()) {
+                complete();
+            }
+        }
+
+        private boolean needsShard(long digest, Shard<V> local) {
+            Comparison previous = completed.get(peer.id());
+            return digest != 0
+                    && switch (definition.fetch()) {
+                        case DIFFERENCES -> digest != local.digest();
+                        case NEW_DIFFERENCES ->
+                            digest != local.digest() && (previous == null || !previous.digests.equals(digests));
+                        case EVERYTHING -> true;
+                    };
+        }
+
+        private void fetchPage(int index, Shard<V> local, String after) {
+            List<V> known = definition.fetch() == TableDefinition.Fetch.EVERYTHING
+                    ? List.of()
+                    : local.entriesAfter(after).limit(MAX_FINGERPRINTS).toList();
+            String last = known.size() < MAX_FINGERPRINTS ? "" : lastKey(known);
+            List<Long> fingerprints =
+                    known.stream().map(definition::fingerprint).toList();
+            ask(pageQuestion, new PageRequest(index, after, last, fingerprints), page -> {
+                if (!page.entries().isEmpty() && !accepts(peer)) {
+                    retryUntilTrusted();
+                    return;
+                }
+                continueAfter(storage.merge(Optional.of(peer), page.entries()), merged -> {
+                    if (page.last().compareTo(after) > 0) {
+                        fetchPage(index, local, page.last());
+                    } else if (--unfinishedShards == 0) {
+                        complete();
+                    }
+                });
+            });
+        }
+
+        /** A peer that has just joined may still have to prove its credential. */
+        private void retryUntilTrusted() {
+            Duration timeout = definition.timing().timeout();
+            if (running.get(peer.id()) != this) {
+                return;
+            }
+            if (accepts(peer)) {
+                new Comparison(peer).start(false);
+            } else if (millis() - startMillis < timeout.toMillis()) {
+                worker.after(timeout.dividedBy(ATTEMPTS), this::retryUntilTrusted);
+            } else {
+                end();
+            }
+        }
+
+        private <Q, A> void ask(Question<Q, A> question, Q request, Consumer<A> next) {
+            var unused = peers.ask(
+                            question,
+                            List.of(peer.id()),
+                            request,
+                            definition.timing().timeout(),
+                            worker)
+                    .thenAccept(answers -> runStep(
+                            () -> Optional.ofNullable(answers.get(peer.id())).ifPresentOrElse(next, this::end)));
+        }
+
+        private <T> void continueAfter(CompletableFuture<T> future, Consumer<T> next) {
+            var unused =
+                    future.whenCompleteAsync((result, failure) -> runStep(() -> next.accept(future.join())), worker);
+        }
+
+        /** A step that fails ends the comparison, so that the next one can start. */
+        private void runStep(Runnable step) {
+            try {
+                if (running.get(peer.id()) == this) {
+                    step.run();
+                }
+            } catch (RuntimeException | Error e) {
+                end();
+                // The worker logs the failure, whereas the calling future would swallow it.
+                worker.execute(() -> {
+                    throw e;
+                });
+            }
+        }
+
+        private void complete() {
+            completed.put(peer.id(), this);
+            PauseDetector detector = pauses;
+            // Every peer has to answer after a pause, because the first one may have missed a change too.
+            if (detector != null && completed.size() == others.size()) {
+                detector.caughtUpTo(completed.values().stream()
+                        .mapToLong(comparison -> comparison.startMillis)
+                        .min()
+                        .orElseThrow());
+            }
+            end();
+        }
+
+        private void end() {
+            running.remove(peer.id());
+            stopWaitingFor(peer);
+        }
+    }
+}

@@ -1,0 +1,42 @@
+package io.scrimplb.app.core.peers;
+
+import io.scrimplb.membership.Member;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * The local copy of a {@link ReplicatedTable}. Use {@link MapStorage} unless the entries already live in another data
+ * structure. All methods are called on the table's worker; the futures may complete on any thread.
+ */
+public interface TableStorage<V> {
+    /** A part of the table that is compared as a unit. It is used only on the table's worker. */
+    interface Shard<V> {
+        /** Returns a checksum of the entries, which is 0 if there are none. */
+        long digest();
+
+        /** Returns the entries whose key is greater than {@code key}, in ascending order of their keys. */
+        Stream<V> entriesAfter(String key);
+    }
+
+    /**
+     * Returns the current entries, usually as a {@link TableDefinition#snapshot}. All load balancers must divide the
+     * keys into shards in the same way.
+     */
+    CompletableFuture<List<Shard<V>>> read();
+
+    /**
+     * Merges entries into the local copy, and starts saving it. Entries can arrive repeatedly and in any order. The
+     * storage may reject entries, for example to enforce a limit.
+     *
+     * @param sender empty for a change that was made on this load balancer
+     * @return a future that completes when the entries are in force
+     */
+    CompletableFuture<?> merge(Optional<Member> sender, List<V> entries);
+
+    /** Returns a future that completes when all merged entries are on disk, or with the reason why they are not. */
+    default CompletableFuture<Optional<String>> saved() {
+        return CompletableFuture.completedFuture(Optional.empty());
+    }
+}
