@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -60,8 +61,16 @@ public final class ReplicatedTable<V> implements AutoCloseable {
      */
     public void open(FeatureContext context, String notReadyReason) {
         context.addCatchUpCheck(() -> isCaughtUp() ? List.of() : List.of(notReadyReason));
-        open(new TableExchange.Readiness(
-                context::isCaughtUp, () -> !roster.unreachable().isEmpty()));
+        openWithReadiness(context::isCaughtUp);
+    }
+
+    /**
+     * Starts replicating, for a feature that reports {@link #isCaughtUp} through a readiness check of its own.
+     *
+     * @param isServing whether clients are being served, in which case a peer that joins is not waited for. Called on any thread
+     */
+    public void openWithReadiness(BooleanSupplier isServing) {
+        open(new TableExchange.Readiness(isServing, () -> !roster.unreachable().isEmpty()));
     }
 
     private void open(TableExchange.@Nullable Readiness readiness) {
@@ -105,6 +114,21 @@ public final class ReplicatedTable<V> implements AutoCloseable {
     /** Sends entries of the local storage once, without acknowledgement. Each entry must fit into one message. */
     public void push(List<V> entries) {
         exchange.push(entries);
+    }
+
+    /** Compares the table with all peers, in both directions, without waiting for the interval. Must be called on the worker. */
+    public void compareNow() {
+        exchange.compareNow();
+    }
+
+    /** Returns the state of the peer with this ID. Must be called on the worker. */
+    public PeerState stateOf(String peer) {
+        return exchange.stateOf(peer);
+    }
+
+    /** Sets a listener that runs on the worker after each comparison, when {@link #stateOf} and {@link #isCaughtUp} may have changed. */
+    public void onComparisonEnd(Runnable listener) {
+        exchange.onComparisonEnd(listener);
     }
 
     private CompletableFuture<String> answerWrite(Member sender, List<V> entries) {
@@ -151,7 +175,9 @@ public final class ReplicatedTable<V> implements AutoCloseable {
                 }
             }));
             for (String id : peers.otherIds()) {
-                answers.add(send(id, entries, timeout));
+                if (storage.isSharedWith(id)) {
+                    answers.add(send(id, entries, timeout));
+                }
             }
             var unused = CompletableFuture.allOf(answers.toArray(new CompletableFuture<?>[0]))
                     .whenComplete((done, thrown) -> {
@@ -166,7 +192,7 @@ public final class ReplicatedTable<V> implements AutoCloseable {
             CompletableFuture<Boolean> answeredAll = CompletableFuture.completedFuture(true);
             int sent = 0;
             do {
-                List<V> batch = definition.firstBatch(entries.subList(sent, entries.size()));
+                List<V> batch = definition.firstBatch(entries.subList(sent, entries.size()), storage, id);
                 sent += batch.size();
                 answeredAll = answeredAll.thenCombine(
                         peers.ask(writeQuestion, List.of(id), batch, timeout, worker), (soFar, answers) -> {

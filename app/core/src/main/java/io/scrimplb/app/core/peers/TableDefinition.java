@@ -108,17 +108,19 @@ public record TableDefinition<V>(
         return maxEntryChars + Topic.MAX_CHARS;
     }
 
-    /** Returns a prefix of {@code entries} that fits into one message, or else the first entry alone. */
-    List<V> firstBatch(List<V> entries) {
-        int count = Math.min(1, entries.size());
-        while (count < entries.size()) {
-            int doubled = Math.min(2 * count, entries.size());
-            if (codec.encoder().apply(entries.subList(0, doubled)).length() > BATCH_CHARS) {
+    /** Exports a prefix of {@code entries} that fits into one message, or else the first entry alone. */
+    List<V> firstBatch(List<V> entries, TableStorage<V> storage, String peer) {
+        List<V> batch = new ArrayList<>();
+        int chars = 0;
+        for (V entry : entries) {
+            V exported = storage.export(peer, entry);
+            chars += codec.encoder().apply(List.of(exported)).length();
+            if (chars > BATCH_CHARS && !batch.isEmpty()) {
                 break;
             }
-            count = doubled;
+            batch.add(exported);
         }
-        return entries.subList(0, count);
+        return batch;
     }
 
     private static final class ListShard<V> implements TableStorage.Shard<V> {

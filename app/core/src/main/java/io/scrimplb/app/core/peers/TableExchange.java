@@ -8,6 +8,7 @@ import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -16,13 +17,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,12 +44,13 @@ final class TableExchange<V> {
     /** Maximum number of fingerprints in a request, which then has about 20 kB. */
     private static final int MAX_FINGERPRINTS = 1_000;
 
-    /** Maximum number of entries in a page. */
-    private static final int MAX_PAGE_ENTRIES = 512;
+    /** Maximum number of entries in a page. All shards of the bans together then have 360 kB in transit. */
+    private static final int MAX_PAGE_ENTRIES = 400;
 
-    /** How often a request is sent before it times out. */
+    /** How often a request is sent at least before it times out. */
     private static final int ATTEMPTS = 20;
 
+    private static final Duration MAX_RESEND_INTERVAL = Duration.ofMillis(500);
     private static final Duration PAUSE_CHECK_INTERVAL = Duration.ofSeconds(1);
 
     private static final Logger log = LoggerFactory.getLogger(TableExchange.class);
@@ -61,8 +64,10 @@ final class TableExchange<V> {
      * @param after the exclusive start of the range of keys
      * @param last the inclusive end of the range, or empty for the end of the shard
      * @param known the fingerprints of the entries that the requester has in this range
+     * @param summed whether {@code known} holds only the sum of the fingerprints. The page is then empty, and ends at {@code last} if the
+     *     range is equal, or at {@code after} if it differs
      */
-    private record PageRequest(int shard, String after, String last, List<Long> known) {
+    private record PageRequest(int shard, String after, String last, List<Long> known, boolean summed) {
         PageRequest {
             if (known.size() > MAX_FINGERPRINTS) {
                 throw new IllegalArgumentException("too many fingerprints");
@@ -90,6 +95,7 @@ final class TableExchange<V> {
 
     private volatile @Nullable Predicate<Member> trusted;
     private volatile @Nullable Readiness readiness;
+    private volatile @Nullable Runnable comparisonListener;
 
     /** Null while a pause could not make this load balancer miss anything. */
     private volatile @Nullable PauseDetector pauses;
@@ -100,6 +106,7 @@ final class TableExchange<V> {
     // Used only by the worker. The keys are the IDs of peers.
     private final Map<String, Comparison> running = new HashMap<>();
     private final Map<String, Comparison> completed = new HashMap<>();
+    private final Set<String> silent = new HashSet<>();
     private List<Member> others = List.of();
     private boolean reportedLongEntry;
     private Worker.@Nullable Scheduled comparisons;
@@ -119,7 +126,8 @@ final class TableExchange<V> {
         this.peers = peers;
         this.worker = worker;
         String name = definition.name();
-        Duration resendInterval = definition.timing().timeout().dividedBy(ATTEMPTS);
+        Duration resendInterval =
+                Collections.min(List.of(definition.timing().timeout().dividedBy(ATTEMPTS), MAX_RESEND_INTERVAL));
         this.pushes = peers.topic(name, definition.codec());
         this.digestQuestion = new Question<>(name + "-digest", Codec.of(DigestRequest.class), Codec.of(Digests.class))
                 .withResendInterval(resendInterval);
@@ -167,7 +175,33 @@ final class TableExchange<V> {
     }
 
     void push(List<V> entries) {
-        pushes.sendSplit(peers.otherIds(), entries, Function.identity());
+        for (String id : peers.otherIds()) {
+            if (storage.isSharedWith(id)) {
+                pushes.sendSplit(
+                        List.of(id),
+                        entries.stream().map(entry -> storage.export(id, entry)).toList(),
+                        Function.identity());
+            }
+        }
+    }
+
+    void compareNow() {
+        for (Member peer : others) {
+            if (!running.containsKey(peer.id())) {
+                new Comparison(peer).start(true);
+            }
+        }
+    }
+
+    PeerState stateOf(String peer) {
+        if (completed.containsKey(peer)) {
+            return PeerState.FETCHED;
+        }
+        return silent.contains(peer) ? PeerState.SILENT : PeerState.FETCHING;
+    }
+
+    void onComparisonEnd(Runnable listener) {
+        comparisonListener = listener;
     }
 
     boolean isCaughtUp() {
@@ -220,6 +254,7 @@ final class TableExchange<V> {
         for (Member peer : view.left()) {
             running.remove(peer.id());
             completed.remove(peer.id());
+            silent.remove(peer.id());
             stopWaitingFor(peer);
         }
         updateTimers();
@@ -239,7 +274,7 @@ final class TableExchange<V> {
             pauseChecks.cancel();
             pauses = null;
         } else if (pauses == null) {
-            pauses = new PauseDetector(this::millis);
+            pauses = new PauseDetector(worker::millis);
             pauseChecks = worker.every(PAUSE_CHECK_INTERVAL, this::checkForPause);
         }
     }
@@ -263,10 +298,6 @@ final class TableExchange<V> {
         }
     }
 
-    private long millis() {
-        return TimeUnit.NANOSECONDS.toMillis(worker.nanoTime());
-    }
-
     /** Applies a function to the current shards, on the worker. */
     private <T> CompletableFuture<T> read(Function<List<Shard<V>>, T> reader) {
         CompletableFuture<List<Shard<V>>> shards = storage.read();
@@ -274,23 +305,37 @@ final class TableExchange<V> {
     }
 
     private CompletableFuture<Digests> answerDigests(Member requester, DigestRequest request) {
-        if (request.mutual() && others.contains(requester)) {
+        if (!storage.isSharedWith(requester.id())) {
+            return Peers.noAnswer();
+        }
+        if (request.mutual() && silent.remove(requester.id())) {
+            // The peer has opened the table in the meantime.
+            new Comparison(requester).start(false);
+        } else if (request.mutual() && others.contains(requester)) {
             compareWith(requester);
         }
         return read(shards -> new Digests(shards.stream().map(Shard::digest).toList()));
     }
 
     private CompletableFuture<Page<V>> answerPage(Member requester, PageRequest request) {
+        if (!storage.isSharedWith(requester.id())) {
+            return Peers.noAnswer();
+        }
         Set<Long> known = new HashSet<>(request.known());
         return read(shards -> {
-            List<V> missing = shards.get(request.shard())
+            Stream<V> range = shards.get(request.shard())
                     .entriesAfter(request.after())
                     .takeWhile(entry -> request.last().isEmpty()
-                            || definition.key().apply(entry).compareTo(request.last()) <= 0)
-                    .filter(entry -> !known.contains(definition.fingerprint(entry)))
+                            || definition.key().apply(entry).compareTo(request.last()) <= 0);
+            if (request.summed()) {
+                boolean equal =
+                        known.contains(range.mapToLong(definition::fingerprint).sum());
+                return new Page<>(equal ? request.last() : request.after(), List.of());
+            }
+            List<V> missing = range.filter(entry -> !known.contains(definition.fingerprint(entry)))
                     .limit(MAX_PAGE_ENTRIES)
                     .toList();
-            List<V> batch = definition.firstBatch(missing);
+            List<V> batch = definition.firstBatch(missing, storage, requester.id());
             boolean coversRange = batch.size() == missing.size() && batch.size() < MAX_PAGE_ENTRIES;
             // An entry that cannot be sent must not hold up the entries after it.
             boolean tooLong = batch.size() == 1
@@ -310,7 +355,7 @@ final class TableExchange<V> {
     /** One attempt to fetch everything that a peer has. It supersedes an attempt that is still running. */
     private final class Comparison {
         private final Member peer;
-        private final long startMillis = millis();
+        private final long startMillis = worker.millis();
         private List<Long> digests = List.of();
         private int unfinishedShards;
 
@@ -324,18 +369,23 @@ final class TableExchange<V> {
         }
 
         private void askForDigests(boolean mutual) {
-            ask(digestQuestion, new DigestRequest(mutual), answer -> {
-                digests = answer.shards();
-                if (isStale()) {
-                    // Fetching a large table can take longer than the pause detector waits.
-                    awaited.add(peer.id());
-                }
-                if (digests.stream().allMatch(digest -> digest == 0)) {
-                    complete();
-                } else {
-                    continueAfter(storage.read(), this::fetchShards);
-                }
-            });
+            // A peer may lack an optional table for good, so the request is not resent to it.
+            boolean once = readiness == null && silent.contains(peer.id());
+            ask(
+                    once ? digestQuestion.withResendInterval(Duration.ZERO) : digestQuestion,
+                    new DigestRequest(mutual),
+                    answer -> {
+                        digests = answer.shards();
+                        if (isStale()) {
+                            // Fetching a large table can take longer than the pause detector waits.
+                            awaited.add(peer.id());
+                        }
+                        if (digests.stream().allMatch(digest -> digest == 0)) {
+                            complete();
+                        } else {
+                            continueAfter(storage.read(), this::fetchShards);
+                        }
+                    });
         }
 
         private void fetchShards(List<Shard<V>> local) {
@@ -344,7 +394,7 @@ final class TableExchange<V> {
                     .boxed()
                     .toList();
             unfinishedShards = needed.size();
-            needed.forEach(index -> fetchPage(index, local.get(index), ""));
+            needed.forEach(index -> fetchPage(index, local.get(index), "", true));
             if (needed.isEmpty()) {
                 complete();
             }
@@ -361,21 +411,28 @@ final class TableExchange<V> {
                     };
         }
 
-        private void fetchPage(int index, Shard<V> local, String after) {
+        /** @param mayBeEqual whether to compare a sum first. In a large shard, most ranges are equal */
+        private void fetchPage(int index, Shard<V> local, String after, boolean mayBeEqual) {
             List<V> known = definition.fetch() == TableDefinition.Fetch.EVERYTHING
                     ? List.of()
                     : local.entriesAfter(after).limit(MAX_FINGERPRINTS).toList();
             String last = known.size() < MAX_FINGERPRINTS ? "" : lastKey(known);
-            List<Long> fingerprints =
-                    known.stream().map(definition::fingerprint).toList();
-            ask(pageQuestion, new PageRequest(index, after, last, fingerprints), page -> {
+            boolean summed = mayBeEqual && !known.isEmpty() && !after.equals(last);
+            LongStream fingerprints = known.stream().mapToLong(definition::fingerprint);
+            List<Long> sent =
+                    summed ? List.of(fingerprints.sum()) : fingerprints.boxed().toList();
+            ask(pageQuestion, new PageRequest(index, after, last, sent, summed), page -> {
+                if (summed && page.last().equals(after)) {
+                    fetchPage(index, local, after, false);
+                    return;
+                }
                 if (!page.entries().isEmpty() && !accepts(peer)) {
                     retryUntilTrusted();
                     return;
                 }
                 continueAfter(storage.merge(Optional.of(peer), page.entries()), merged -> {
                     if (page.last().compareTo(after) > 0) {
-                        fetchPage(index, local, page.last());
+                        fetchPage(index, local, page.last(), page.last().equals(last));
                     } else if (--unfinishedShards == 0) {
                         complete();
                     }
@@ -391,7 +448,7 @@ final class TableExchange<V> {
             }
             if (accepts(peer)) {
                 new Comparison(peer).start(false);
-            } else if (millis() - startMillis < timeout.toMillis()) {
+            } else if (worker.millis() - startMillis < timeout.toMillis()) {
                 worker.after(timeout.dividedBy(ATTEMPTS), this::retryUntilTrusted);
             } else {
                 end();
@@ -431,6 +488,7 @@ final class TableExchange<V> {
 
         private void complete() {
             completed.put(peer.id(), this);
+            silent.remove(peer.id());
             PauseDetector detector = pauses;
             // Every peer has to answer after a pause, because the first one may have missed a change too.
             if (detector != null && completed.size() == others.size()) {
@@ -444,7 +502,14 @@ final class TableExchange<V> {
 
         private void end() {
             running.remove(peer.id());
+            if (!completed.containsKey(peer.id())) {
+                silent.add(peer.id());
+            }
             stopWaitingFor(peer);
+            Runnable listener = comparisonListener;
+            if (listener != null) {
+                worker.execute(listener);
+            }
         }
     }
 }

@@ -39,4 +39,14 @@ public interface TableStorage<V> {
     default CompletableFuture<Optional<String>> saved() {
         return CompletableFuture.completedFuture(Optional.empty());
     }
+
+    /** Returns whether entries may be sent to the peer with this ID. Until then, its requests are not answered. */
+    default boolean isSharedWith(String peer) {
+        return true;
+    }
+
+    /** Returns the form in which an entry is sent to a peer, for example encrypted for that peer. The key must stay the same. */
+    default V export(String peer, V entry) {
+        return entry;
+    }
 }

@@ -6,6 +6,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -56,6 +57,11 @@ public interface Worker extends Executor, AutoCloseable {
 
     /** Returns the time of the monotonic clock that measures this worker's delays, as {@link System#nanoTime} does. */
     long nanoTime();
+
+    /** Returns {@link #nanoTime} in milliseconds. */
+    default long millis() {
+        return TimeUnit.NANOSECONDS.toMillis(nanoTime());
+    }
 
     /** Runs a task once. A delay of zero or less means soon. */
     Scheduled after(Duration delay, Runnable task);
