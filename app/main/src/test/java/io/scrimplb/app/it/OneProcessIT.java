@@ -102,11 +102,12 @@ class OneProcessIT {
 
     @Test
     @Tag(Part.SCENARIOS)
-    void aLaterFileTakesTheRouteOfAContainerUnlessProtectionIsLostAndARestartChangesNothing() throws Exception {
+    void aLaterFileTakesTheRouteOfAContainerAndARestartChangesNothing() throws Exception {
         String protection = "scrimp.filters=[{allow: 127.0.0.0/8}]";
         engine.run(labelled("first", "open.test,kept.test"));
         engine.run(labelled("second", "guarded.test", protection));
         engine.run(labelled("third", "both.test", protection));
+        engine.run(labelled("fourth", "offline.test", protection));
         Site.Balancer balancer = balancer("load-balancer-config");
         balancer.process().awaitLog("load balancer ready");
         assertThat(add(balancer, "open=" + port + ",open.test@" + listenPort)).isOne();
@@ -117,13 +118,43 @@ class OneProcessIT {
         writeApplication("both", "port: " + port + ", filters: [{allow: 127.0.0.1}]");
         Waiting.until(
                 "the files are read", () -> !balancer.admin().endpoints("both").isEmpty());
+        Files.writeString(
+                apps.resolve("surplus.yaml"),
+                "{domains: open.test, listen-port: " + listenPort + ", port: " + port + "}");
+        awaitApplication(balancer, "surplus");
 
         assertWinners(balancer);
+        assertThat(get("offline.test")).isEqualTo("127.0.0.2");
         balancer.process().term();
         balancer.process().awaitExit();
+        writeApplication("offline", "port: " + port);
         Site.Balancer restarted = balancer("load-balancer-config");
         restarted.process().awaitLog("load balancer ready");
         assertWinners(restarted);
+        assertThat(get("offline.test")).isEqualTo("127.0.0.1");
+    }
+
+    @Test
+    @Tag(Part.SCENARIOS)
+    void aFileTakesTheRouteOfASleepingContainerWithoutWakingIt() throws Exception {
+        ObjectNode container = labelled(
+                "first",
+                "web.test",
+                "scrimp.name=sleeper",
+                "scrimp.sleep-after=1h",
+                "scrimp.filters=[{allow: 192.0.2.1}]");
+        container.withObject("/State").put("Running", false).put("Status", "exited");
+        engine.run(container);
+        Site.Balancer balancer = balancer("load-balancer-config");
+        awaitApplication(balancer, "sleeper");
+        assertThat(HttpClientConnection.get(listenPort, "web.test", "/").status())
+                .isEqualTo(403);
+
+        writeApplication("web", "port: " + port);
+        awaitApplication(balancer, "web");
+
+        assertThat(get("web.test")).isEqualTo("127.0.0.1");
+        assertThat(engine.requests()).allMatch(request -> request.startsWith("GET "));
     }
 
     @Test
@@ -146,19 +177,21 @@ class OneProcessIT {
 
     @Test
     @Tag(Part.SCENARIOS)
-    void theTcpPortOfAProtectedContainerDoesNotPassToAnOpenFileThatWaitsForIt() throws Exception {
+    void aFileHasTheTcpPortOfAProtectedContainerBeforeAndAfterARestart() throws Exception {
         ObjectNode container = labelled("first", "", "scrimp.protocol=tcp", "scrimp.filters=[{allow: 127.0.0.1}]");
         container.withObject("/Config/Labels").remove("scrimp.domains");
         engine.run(container);
         Site.Balancer balancer = balancer("load-balancer-config");
         balancer.process().awaitLog("load balancer ready");
         String tcp = "{protocol: tcp, listen-port: " + listenPort + ", port: ";
-        Files.writeString(apps.resolve("open.yaml"), tcp + RefusingAddress.portForLater() + "}");
-        awaitApplication(balancer, "open");
         assertThat(get("any.test")).isEqualTo("127.0.0.2");
+        Files.writeString(apps.resolve("open.yaml"), tcp + port + "}");
+        awaitApplication(balancer, "open");
+        assertThat(get("any.test")).isEqualTo("127.0.0.1");
 
-        Files.writeString(apps.resolve("guarded.yaml"), tcp + port + ", filters: [{allow: 127.0.0.1}]}");
-        awaitApplication(balancer, "guarded");
+        balancer.process().term();
+        balancer.process().awaitExit();
+        balancer("load-balancer-config").process().awaitLog("load balancer ready");
 
         assertThat(get("any.test")).isEqualTo("127.0.0.1");
     }
@@ -171,9 +204,10 @@ class OneProcessIT {
     }
 
     private void assertWinners(Site.Balancer balancer) throws Exception {
-        assertThat(List.of(get("open.test"), get("both.test"))).containsOnly("127.0.0.1");
-        assertThat(List.of(get("guarded.test"), get("kept.test"))).containsOnly("127.0.0.2");
-        assertThat(add(balancer, "guarded=" + port))
+        assertThat(List.of(get("open.test"), get("both.test"), get("guarded.test")))
+                .containsOnly("127.0.0.1");
+        assertThat(get("kept.test")).isEqualTo("127.0.0.2");
+        assertThat(add(balancer, "surplus=" + port))
                 .as("add for a file that is not served")
                 .isOne();
         assertThat(add(

@@ -4,6 +4,7 @@ import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.NamedEndpoint;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -107,8 +108,12 @@ public final class Overlay {
     private static ApplicationDefinition stopped(ApplicationDefinition endpoint) {
         Application application = endpoint.application();
         boolean ownPort = application.endpoint() == null && application.hasPort();
+        // The creation time tells the load balancers that the placeholder stands for a container.
+        long createdMillis =
+                application.endpoint() == null ? 0 : application.endpoint().createdMillis();
         Application placeholder = application.at(
-                ownPort ? application.applicationPort() : UNUSED_PORT, NamedEndpoint.of(Application.STOPPED, null));
+                ownPort ? application.applicationPort() : UNUSED_PORT,
+                NamedEndpoint.of(Application.STOPPED, null).withCreated(Instant.ofEpochMilli(createdMillis)));
         return new ApplicationDefinition(placeholder, Optional.empty(), endpoint.sleep(), List.of());
     }
 

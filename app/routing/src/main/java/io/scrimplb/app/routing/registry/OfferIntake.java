@@ -115,7 +115,7 @@ final class OfferIntake {
         }
         fitting.refusal().ifPresent(refusal -> applications.refuse(source, refusal));
         List<ClosedPaths.Definition> definitions = definitions(source, announcement, rights);
-        putFilesBeforeContainers(source, byName, definitions);
+        putFilesBeforeContainers(source, byName);
         if (away) {
             applications.closed().defineAway(definitions, now);
         } else {
@@ -124,33 +124,18 @@ final class OfferIntake {
     }
 
     /**
-     * Gives the files of a source priority over its containers, as they have when the source starts. A protected container gives way only to
-     * a protected file. An unprotected file is recorded among its {@link Rivals}, and so still waits after a restart, except for TCP and UDP.
+     * Gives the application files of a source priority over its containers. A source lists its files first when it starts, so with this rule
+     * a contested route has the same winner before and after a restart.
      */
-    private void putFilesBeforeContainers(
-            String source, Map<String, List<Application>> byName, List<ClosedPaths.Definition> definitions) {
+    private void putFilesBeforeContainers(String source, Map<String, List<Application>> byName) {
         Set<String> files = new HashSet<>();
         Set<String> containers = new LinkedHashSet<>();
-        Set<String> withProtection = new HashSet<>();
-        for (ClosedPaths.Definition definition : definitions) {
-            String name = definition.name();
-            List<Application> endpoints = byName.get(name);
-            // The placeholder of a sleeping application does not say whether it stands for a container.
-            if (definition.readable() && endpoints != null && !endpoints.get(0).isStopped()) {
-                (definition.ofContainer() ? containers : files).add(name);
-                if (definition.closes()) {
-                    withProtection.add(name);
-                }
-            }
-        }
-        Set<String> protectedFiles = new HashSet<>(files);
-        protectedFiles.retainAll(withProtection);
+        byName.forEach((name, endpoints) -> (endpoints.get(0).isContainer() ? containers : files).add(name));
         for (String container : containers) {
             Offer offer = applications.offer(source, container);
-            Set<String> preferred = withProtection.contains(container) ? protectedFiles : files;
-            if (offer != null && !preferred.isEmpty()) {
+            if (offer != null && !files.isEmpty()) {
                 for (String host : offer.routes().hosts()) {
-                    applications.claims().giveWay(host, container, offer.rights(), preferred);
+                    applications.claims().giveWay(host, container, offer.rights(), files);
                 }
             }
         }
