@@ -8,12 +8,12 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.Codec;
-import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.ReplicatedTable;
 import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.app.core.peers.Replicator;
 import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.app.core.peers.TableDefinition;
+import io.scrimplb.app.core.peers.TableStorage;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.core.process.state.SavedStates;
@@ -28,37 +28,32 @@ import io.scrimplb.membership.Member;
 import io.scrimplb.membership.wire.ClaimsJson;
 import io.scrimplb.seed.io.JsonBinding;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Saves the {@linkplain ClosedPath closed paths} to disk and replicates them between load balancers. Each load balancer
- * periodically tells every peer which version of that peer's list it has, and the peer sends its whole list if the
- * version differs. Thread-safe.
+ * Saves the {@linkplain ClosedPath closed paths} to disk and replicates them between load balancers. Thread-safe.
  */
-public final class ClosedPathService implements Feature {
-    private static final Duration ASK_INTERVAL = Duration.ofSeconds(2);
-
-    /** How long a load balancer that has just joined waits for the lists of the others before it serves what it has. */
-    private static final Duration CATCH_UP_LIMIT = Duration.ofSeconds(5);
+public final class ClosedPathService implements Feature, TableStorage<ClosedPath> {
+    /**
+     * An entry that has lost is not fetched again while the peer's table is unchanged, because merging it would bring
+     * back rivals that have been settled here. Unlike {@link Codec#of}, the lambdas load the binding only on first use.
+     */
+    private static final TableDefinition<ClosedPath> DEFINITION = TableDefinition.of(
+                    "closed-paths",
+                    new Codec<ClosedPath>(
+                                    entry -> Line.BINDING.toText(entry),
+                                    text -> Line.BINDING.fromText(text, ClosedPath.class))
+                            .lines(),
+                    entry -> entry.name()
+                            + ' '
+                            + TableDefinition.hash(Line.toJson(entry.rights()).toString()))
+            .withFetch(TableDefinition.Fetch.NEW_DIFFERENCES)
+            .withInterval(Duration.ofSeconds(2));
 
     /** How long {@code scrimp remove} waits for the load balancers to confirm that they have saved the change. */
     private static final Duration STORE_WAIT = Duration.ofSeconds(3);
-
-    /**
-     * A list of entries, or a part of one.
-     *
-     * @param version grows with each change of the sender's list
-     * @param total number of entries in the whole list
-     */
-    private record Part(long version, int total, List<ClosedPath> entries) {}
 
     /**
      * An entry as it is written to the file and to messages.
@@ -103,66 +98,38 @@ public final class ClosedPathService implements Feature {
         }
     }
 
-    /** How many entries of a version of another load balancer's list have not arrived yet. */
-    private record Progress(long version, int missing) {}
-
     private final RegistryAccess control;
     private final Registry registry;
-    private final Peers peers;
     private final Worker worker;
     private final SavedState file;
 
-    private final Topic<Long> questions;
-    private final Topic<Part> answers;
-    private final Replicator<List<ClosedPath>> removals;
-
-    /** IDs of the peers whose lists must arrive before this load balancer serves clients. */
-    private final Set<String> awaited = ConcurrentHashMap.newKeySet();
-
-    private volatile Part shared = new Part(1, 0, List.of());
+    private final ReplicatedTable<ClosedPath> table;
+    private volatile List<Shard<ClosedPath>> snapshot = DEFINITION.snapshot(List.of());
 
     // Only for the control thread, once it runs.
     private List<ClosedPath> saved = List.of();
-    private CompletableFuture<Optional<String>> written = CompletableFuture.completedFuture(Optional.empty());
+    private List<ClosedPath> shared = List.of();
     private boolean publishing;
-
-    // Only for the worker.
-    private final Map<String, Progress> received = new HashMap<>();
-    private Worker.@Nullable Scheduled asking;
-
-    /** Only for the cluster's thread. */
-    private boolean viewed;
 
     /** @param registry used directly only before the control loop starts, and on the control thread */
     public ClosedPathService(
             RegistryAccess control, Registry registry, Peers peers, Roster roster, SavedStates files, Worker worker) {
         this.control = control;
         this.registry = registry;
-        this.peers = peers;
         this.worker = worker;
         this.file = files.file(
                 "closed-paths.jsonl", "after a restart, a protected path whose application is gone may be open");
-        this.questions = peers.topic("closed-paths-question", new Codec<>(Object::toString, Long::parseLong));
-        // Unlike Codec.of, these lambdas do not load the binding until there is a message.
-        this.answers = peers.topic(
-                "closed-paths",
-                new Codec<>(part -> Line.BINDING.toText(part), text -> Line.BINDING.fromText(text, Part.class)));
-        this.removals = new Replicator<>("closed-paths", new Codec<>(this::text, this::parse), peers, roster, worker);
+        this.table = new ReplicatedTable<>(DEFINITION, this, peers, roster, worker);
     }
 
     @Override
     public void open(FeatureContext context) {
-        registry.mergeClosedPaths(file.read(this::parse).orElse(List.of()));
+        registry.mergeClosedPaths(
+                file.read(DEFINITION.codec().decoder()::decode).orElse(List.of()));
         saved = registry.closedPaths();
         publish();
         registry.onClosedPathsChanged(this::publishSoon);
-        questions.subscribe(worker, this::answer);
-        answers.subscribe(worker, this::receive);
-        removals.open(worker, (from, entries) -> store(entries));
-        peers.watch(Runnable::run, view -> viewChanged(view, context));
-        context.addCatchUpCheck(() -> awaited.isEmpty()
-                ? List.of()
-                : List.of("the other load balancers have not said yet which paths are closed"));
+        table.open(context, "waiting for the other load balancers to send their closed paths");
     }
 
     /**
@@ -189,30 +156,34 @@ public final class ClosedPathService implements Feature {
 
     private void publish() {
         List<ClosedPath> all = registry.closedPaths();
-        if (!all.equals(saved) || written.getNow(Optional.empty()).isPresent()) {
+        if (!all.equals(saved)) {
             saved = all;
-            written = file.save(() -> text(all));
+            var unused = file.save(() -> DEFINITION.codec().encoder().apply(all));
         }
         List<ClosedPath> toShare = registry.closedPathsToShare();
-        if (!toShare.equals(shared.entries())) {
-            shared = new Part(shared.version() + 1, toShare.size(), toShare);
+        if (!toShare.equals(shared)) {
+            shared = toShare;
+            snapshot = DEFINITION.snapshot(toShare);
         }
     }
 
-    /**
-     * Merges and saves entries. The future completes when they are in force and on disk, or with the reason why they
-     * could not be saved.
-     */
-    private CompletableFuture<Optional<String>> store(List<ClosedPath> entries) {
-        CompletableFuture<CompletableFuture<Optional<String>>> result = new CompletableFuture<>();
+    @Override
+    public CompletableFuture<List<Shard<ClosedPath>>> read() {
+        return CompletableFuture.completedFuture(snapshot);
+    }
+
+    @Override
+    public CompletableFuture<?> merge(Optional<Member> sender, List<ClosedPath> entries) {
         return control.change(same -> {
-                    boolean changed = registry.mergeClosedPaths(entries);
-                    publish();
-                    result.complete(written);
-                    return changed;
-                })
-                .thenCompose(inForce -> result)
-                .thenCompose(onDisk -> onDisk);
+            boolean changed = registry.mergeClosedPaths(entries);
+            publish();
+            return changed;
+        });
+    }
+
+    @Override
+    public CompletableFuture<Optional<String>> saved() {
+        return file.saved();
     }
 
     /**
@@ -222,77 +193,7 @@ public final class ClosedPathService implements Feature {
      *     change. It fails if applying the change throws an exception
      */
     CompletableFuture<Replication> remove(List<ClosedPath> entries) {
-        CompletableFuture<Optional<String>> own = store(entries);
-        return worker.submit(() -> removals.replicate(entries, own, STORE_WAIT)).thenCompose(stored -> stored);
-    }
-
-    private void viewChanged(PeerView view, FeatureContext context) {
-        List<String> joined = view.joined().stream().map(Member::id).toList();
-        // A load balancer that is already serving does not wait for the list of a peer that joins later.
-        boolean waits = !viewed || !context.isCaughtUp();
-        viewed = true;
-        view.left().forEach(gone -> awaited.remove(gone.id()));
-        if (joined.isEmpty()) {
-            return;
-        }
-        if (waits) {
-            awaited.addAll(joined);
-            worker.after(CATCH_UP_LIMIT, () -> joined.forEach(awaited::remove));
-        }
-        worker.execute(() -> {
-            joined.forEach(received::remove);
-            if (asking != null) {
-                asking.cancel();
-            }
-            asking = worker.every(Duration.ZERO, ASK_INTERVAL, this::ask);
-        });
-    }
-
-    private void ask() {
-        List<String> others = peers.otherIds();
-        received.keySet().retainAll(others);
-        received.values().removeIf(progress -> progress.missing() > 0);
-        for (String id : others) {
-            Progress known = received.get(id);
-            questions.send(id, known == null ? 0 : known.version());
-        }
-    }
-
-    private void answer(Member from, long knownVersion) {
-        Part all = shared;
-        if (knownVersion == all.version()) {
-            return;
-        }
-        if (all.entries().isEmpty()) {
-            answers.send(from.id(), all);
-        }
-        answers.sendSplit(List.of(from.id()), all.entries(), some -> new Part(all.version(), all.total(), some));
-    }
-
-    private void receive(Member from, Part part) {
-        Progress before = received.get(from.id());
-        int expected = before != null && before.version() == part.version() && before.missing() > 0
-                ? before.missing()
-                : part.total();
-        int missing = expected - part.entries().size();
-        received.put(from.id(), new Progress(part.version(), missing));
-        var unused = control.change(same -> registry.mergeClosedPaths(part.entries()))
-                .thenRun(() -> {
-                    if (missing <= 0) {
-                        awaited.remove(from.id());
-                    }
-                });
-    }
-
-    /** Formats entries as text, with one JSON object per line. */
-    private String text(List<ClosedPath> entries) {
-        return entries.stream().map(entry -> Line.BINDING.toText(entry) + '\n').collect(Collectors.joining());
-    }
-
-    private List<ClosedPath> parse(String text) {
-        return text.lines()
-                .map(line -> Line.BINDING.fromText(line, ClosedPath.class))
-                .toList();
+        return worker.submit(() -> table.put(entries, STORE_WAIT)).thenCompose(stored -> stored);
     }
 
     @Override
@@ -303,6 +204,6 @@ public final class ClosedPathService implements Feature {
     @Override
     public void close() {
         worker.close();
-        removals.close();
+        table.close();
     }
 }

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -35,14 +36,11 @@ public final class Roster implements AutoCloseable {
     /** Entries that are kept. Forgotten load balancers make room first, then stopped ones. */
     static final int MAX_ENTRIES = 50;
 
-    /** Between two messages without news, which repair a loss and keep the clocks in step. */
-    static final Duration REPEAT = Duration.ofSeconds(15);
-
-    /** Interval between requests for the clock of a load balancer that has joined. */
-    private static final Duration RETRY = Duration.ofMillis(250);
-
-    /** Number of unanswered requests after which this load balancer stops asking. They take 5 s. */
-    private static final int MAX_REQUESTS = 20;
+    /** Each load balancer's roster is a single entry. It is fetched even if it is unchanged, because it carries the sender's clock. */
+    private static final TableDefinition<RosterMessage> DEFINITION = TableDefinition.of(
+                    "roster", RosterMessage.CODEC.lines(), message -> "roster")
+            .withFetch(TableDefinition.Fetch.EVERYTHING)
+            .withInterval(Duration.ofSeconds(15));
 
     /** Time for a new process to take the place of one that it replaces. */
     static final Duration REPLACEMENT = Duration.ofSeconds(30);
@@ -52,7 +50,7 @@ public final class Roster implements AutoCloseable {
     private record Finishing(String name, String address, BooleanSupplier runs) {}
 
     private final Peers peers;
-    private final Topic<RosterMessage> topic;
+    private final TableExchange<RosterMessage> exchange;
     private final SavedState file;
     private final Worker worker;
     private final HybridClock clock;
@@ -64,25 +62,16 @@ public final class Roster implements AutoCloseable {
     /** Processes that have left the cluster and may still have requests in flight, by id. */
     private final Map<String, Finishing> finishing = new HashMap<>();
 
-    /** Ids of the load balancers that have sent nothing since they joined, so that their clocks are unknown. */
-    private final Set<String> unheard = new HashSet<>();
-
-    private Worker.Scheduled nextRequest = Worker.Scheduled.NONE;
-
-    /** Whether this process still waits for load balancers that were in the cluster before it. */
-    private boolean joining;
-
     private Map<String, Member> present = Map.of();
     private String self = "";
     private List<Entry> saved = List.of();
-    private Worker.Scheduled repetition = Worker.Scheduled.NONE;
     private boolean stopping;
     private BooleanSupplier missesSeed = () -> false;
     private Duration drainTime = Duration.ZERO;
 
     public Roster(Peers peers, SavedStates files, Worker worker, HybridClock clock) {
         this.peers = peers;
-        this.topic = peers.topic("roster", RosterMessage.CODEC);
+        this.exchange = new TableExchange<>(DEFINITION, new Storage(), peers, worker);
         this.file = files.file(
                 "load-balancers.json", "after a restart, this load balancer does not know which others are away");
         this.worker = worker;
@@ -93,7 +82,7 @@ public final class Roster implements AutoCloseable {
     public void open() {
         file.read(RosterMessage.CODEC.decoder()::decode).ifPresent(this::restore);
         peers.watch(Runnable::run, this::viewChanged);
-        topic.subscribe(Runnable::run, this::received);
+        exchange.open(null);
     }
 
     private synchronized void restore(RosterMessage last) {
@@ -116,18 +105,11 @@ public final class Roster implements AutoCloseable {
      * up after 5 seconds. Until then, if its own clock is slow, its changes would get timestamps that lose against
      * earlier changes. The result stays true when further peers join.
      */
-    public synchronized boolean knowsClocks() {
-        return !joining || unheard.isEmpty();
+    public boolean knowsClocks() {
+        return exchange.isCaughtUp();
     }
 
     private synchronized void viewChanged(PeerView view) {
-        joining = present.isEmpty() || !knowsClocks();
-        unheard.retainAll(view.otherIds());
-        if (!view.joined().isEmpty()) {
-            view.joined().forEach(other -> unheard.add(other.id()));
-            nextRequest.cancel();
-            nextRequest = worker.after(Duration.ZERO, () -> askForClocks(MAX_REQUESTS));
-        }
         String address = address(view.self());
         if (!address.equals(self)) {
             // This load balancer has moved, so nobody has to wait for its old address.
@@ -144,7 +126,7 @@ public final class Roster implements AutoCloseable {
                 .forEach(member ->
                         finishing.values().removeIf(one -> one.address().equals(address(member))));
         activate(view.self());
-        publish(!view.joined().isEmpty());
+        publish();
     }
 
     private void activate(Member member) {
@@ -159,10 +141,6 @@ public final class Roster implements AutoCloseable {
 
     private synchronized void received(Member from, RosterMessage message) {
         clock.observe(address(from), message.clockMillis());
-        unheard.remove(from.id());
-        if (message.asks()) {
-            worker.execute(() -> topic.send(from.id(), message(false)));
-        }
         message.entries().forEach(this::merge);
         if (message.drainMillis() > 0) {
             finishes(
@@ -173,7 +151,7 @@ public final class Roster implements AutoCloseable {
         if (!stopping) {
             Optional.ofNullable(present.get(self)).ifPresent(this::activate);
         }
-        publish(false);
+        publish();
     }
 
     private void finishes(String id, Finishing process, Duration limit) {
@@ -212,19 +190,18 @@ public final class Roster implements AutoCloseable {
         entries.replaceAll((address, entry) -> which.test(entry) ? entry.in(state) : entry);
     }
 
-    /** Passes changes on to the disk and the others. With {@code always}, the others get a message also without news. */
-    private void publish(boolean always) {
+    /** Passes changes on to the disk and the others. */
+    private void publish() {
         planExpiries();
         List<Entry> now = List.copyOf(entries.values());
         if (!now.equals(saved)) {
             saved = now;
-            RosterMessage state = message(false);
+            RosterMessage state = message();
             var unused = file.save(() -> RosterMessage.CODEC.encoder().apply(state));
-        } else if (!always) {
-            return;
+            if (present.size() > 1) {
+                worker.execute(this::send);
+            }
         }
-        repetition.cancel();
-        repetition = worker.after(Duration.ZERO, this::send);
     }
 
     private void planExpiries() {
@@ -244,38 +221,12 @@ public final class Roster implements AutoCloseable {
                 .forEach(one -> clock.forget(one.address()));
     }
 
-    /** Repeats itself only while there is another load balancer, so that a single one has no thread for it. */
     private void send() {
-        RosterMessage message;
-        synchronized (this) {
-            message = message(false);
-            repetition.cancel();
-            repetition = present.size() > 1 ? worker.after(REPEAT, this::send) : Worker.Scheduled.NONE;
-        }
-        topic.broadcast(message);
+        exchange.push(List.of(message()));
     }
 
-    /**
-     * Asks the peers that have not been heard yet for their clocks. Members learn of a join at slightly different
-     * times, so the message that a peer sends on its own may have arrived too early and been dropped.
-     */
-    private void askForClocks(int requestsLeft) {
-        List<String> silent;
-        synchronized (this) {
-            if (requestsLeft == 0) {
-                unheard.clear();
-            }
-            silent = List.copyOf(unheard);
-            nextRequest.cancel();
-            if (!silent.isEmpty()) {
-                nextRequest = worker.after(RETRY, () -> askForClocks(requestsLeft - 1));
-            }
-        }
-        topic.send(silent, message(true));
-    }
-
-    private synchronized RosterMessage message(boolean asks) {
-        return new RosterMessage(self, clock.wallMillis(), drainTime.toMillis(), asks, List.copyOf(entries.values()));
+    private synchronized RosterMessage message() {
+        return new RosterMessage(self, clock.wallMillis(), drainTime.toMillis(), List.copyOf(entries.values()));
     }
 
     private static String address(Member member) {
@@ -402,7 +353,7 @@ public final class Roster implements AutoCloseable {
 
     private synchronized boolean forget(Set<String> addresses) {
         change(one -> addresses.contains(one.address()) && isAbsent(one), State.FORGOTTEN);
-        publish(false);
+        publish();
         return !addresses.isEmpty();
     }
 
@@ -433,5 +384,18 @@ public final class Roster implements AutoCloseable {
     @Override
     public void close() {
         worker.close(CLOSE_LIMIT);
+    }
+
+    private final class Storage implements TableStorage<RosterMessage> {
+        @Override
+        public CompletableFuture<List<Shard<RosterMessage>>> read() {
+            return CompletableFuture.completedFuture(DEFINITION.snapshot(List.of(message())));
+        }
+
+        @Override
+        public CompletableFuture<?> merge(Optional<Member> sender, List<RosterMessage> messages) {
+            messages.forEach(message -> received(sender.orElseThrow(), message));
+            return CompletableFuture.completedFuture(true);
+        }
     }
 }

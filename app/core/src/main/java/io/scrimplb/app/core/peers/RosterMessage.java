@@ -14,13 +14,12 @@ import java.util.List;
  * @param self the cluster address of the writer
  * @param clockMillis the writer's clock, in ms since 1970
  * @param drainMillis how long the writer, which stops, may still have requests in flight; else 0
- * @param asks whether the writer does not know the receiver's clock yet, and wants an answer
  */
 record RosterMessage(
         String self,
         @JsonProperty("clock") long clockMillis,
         @JsonProperty("drain") @JsonInclude(NON_DEFAULT) long drainMillis,
-        @JsonInclude(NON_DEFAULT) boolean asks,
+
         @JsonProperty("load-balancers") List<Entry> entries) {
     static final Codec<RosterMessage> CODEC = Codec.of(
             JsonBinding.STANDARD.with(State.class, String.class, State::name, State::valueOf), RosterMessage.class);

@@ -257,9 +257,18 @@ final class TableExchange<V> {
             silent.remove(peer.id());
             stopWaitingFor(peer);
         }
+        if (comparisons != null && !view.joined().isEmpty()) {
+            // All peers are compared now, so the interval starts again.
+            comparisons.cancel();
+            comparisons = null;
+        }
         updateTimers();
-        for (Member peer : waits ? others : view.joined()) {
-            new Comparison(peer).start(true);
+        for (Member peer : others) {
+            if (waits || view.joined().contains(peer)) {
+                new Comparison(peer).start(true);
+            } else {
+                compareWith(peer);
+            }
         }
     }
 

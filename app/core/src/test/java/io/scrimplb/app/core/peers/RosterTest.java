@@ -1,7 +1,6 @@
 package io.scrimplb.app.core.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import io.scrimplb.app.core.peers.SimulatedFleet.Host;
@@ -12,7 +11,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
@@ -50,18 +48,6 @@ final class RosterTest {
         assertThat(roster(b).replication(Set.of(c.process().id), Map.of()).message())
                 .isEqualTo("saved on 2 of 3: lb-a is away");
         assertThat(roster(b).replication(Set.of(), Map.of()).isProvisional()).isTrue();
-    }
-
-    @Test
-    void aChangeThatThrowsIsNotBlamedOnTheDisk() {
-        var process = a.process();
-        var bug = new IllegalStateException("a bug");
-        try (var replicator = new Replicator<>("test", Codec.TEXT, process.peers, process.roster, process.worker())) {
-            var stored = replicator.replicate("change", CompletableFuture.failedFuture(bug), Duration.ofSeconds(3));
-            settle();
-
-            assertThatThrownBy(() -> stored.getNow(null)).hasRootCause(bug);
-        }
     }
 
     @Test

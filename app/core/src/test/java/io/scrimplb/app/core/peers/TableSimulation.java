@@ -36,7 +36,7 @@ public final class TableSimulation {
     /**
      * The table in one process.
      *
-     * @param write makes the change with a number, which is unique and below 100. The result is null or a failure if the
+     * @param write makes the change with a number, which is unique and below 100. The result fails or never completes if the
      *     change is not acknowledged
      * @param contains whether the change with a number is in force, or has been superseded by another change
      * @param contents returns a value that is equal on load balancers that have converged
@@ -129,10 +129,8 @@ public final class TableSimulation {
             Map<Host, Integer> disks = new HashMap<>();
             fleet.hosts.forEach(other -> disks.put(other, other.wipes));
             var unused = replicas.get(host).write().apply(number).thenAccept(answer -> {
-                if (answer != null) {
-                    disks.keySet().removeIf(other -> !answer.on().contains(other.name));
-                    fleet.after(0, () -> checkAnswer(new Acknowledged(number, disks), answer));
-                }
+                disks.keySet().removeIf(other -> !answer.on().contains(other.name));
+                fleet.after(0, () -> checkAnswer(new Acknowledged(number, disks), answer));
             });
         }
 

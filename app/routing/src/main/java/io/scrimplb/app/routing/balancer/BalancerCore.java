@@ -236,9 +236,8 @@ public final class BalancerCore {
                 peers,
                 roster,
                 new SavedRollouts(files, mark),
-                Worker.named("rollouts"),
-                System::nanoTime);
-        var away = new AwayBackends(control, peers, savedBackends.codec(), Worker.named("away-backends"));
+                Worker.named("rollouts"));
+        var away = new AwayBackends(control, peers, roster, savedBackends.codec(), Worker.named("away-backends"));
         var closed = new ClosedPathService(control, registry, peers, roster, files, Worker.named("closed-paths"));
         var answers = new PlacementAnswers(
                 control, closed, (member, placement) -> cluster.joined().answer(member, placement));

@@ -35,7 +35,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -233,19 +232,6 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
             }
         }));
         return done;
-    }
-
-    /** Reads the registry on the control thread, after the events that wait. Never completed if that thread ends before. */
-    public <T> CompletableFuture<T> ask(Function<Registry, T> question) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
-        execute(() -> {
-            try {
-                answer.complete(question.apply(registry));
-            } catch (RuntimeException e) {
-                answer.completeExceptionally(e);
-            }
-        });
-        return answer;
     }
 
     /** Runs a short task on the control thread, after the events that wait. */

@@ -11,8 +11,9 @@ import java.time.Duration;
  * @param by name of the caller who announced it last
  * @param endNanos when it ends, by {@link System#nanoTime} of this process
  */
-record Lease(LeasedEndpoint endpoint, Duration length, long version, String by, long endNanos) {
-    String id() {
+record Lease(LeasedEndpoint endpoint, Duration length, long version, String by, long endNanos) implements LeaseEntry {
+    @Override
+    public String id() {
         return endpoint.id();
     }
 

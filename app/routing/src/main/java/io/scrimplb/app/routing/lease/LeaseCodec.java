@@ -1,7 +1,10 @@
 package io.scrimplb.app.routing.lease;
 
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.routing.lease.LeaseEntry.Ended;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
@@ -14,7 +17,10 @@ import io.scrimplb.seed.io.JsonBindingException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -29,14 +35,36 @@ final class LeaseCodec {
 
     private final WireCodec announcements = new WireCodec();
 
-    private record Document(int v, @JsonUnwrapped LeaseMessage message) {}
+    /**
+     * @param ended the versions of the tombstones, by ID
+     * @param forgetIn the remaining lifetimes of the tombstones that are not new, by ID. Without these, load balancers
+     *     would keep fetching each other's tombstones forever
+     */
+    private record Document(
+            int v,
+
+            @JsonInclude(NON_DEFAULT) @JsonBinding.SkipInvalid
+            List<Lease> leases,
+
+            @JsonInclude(NON_DEFAULT) Map<String, Long> ended,
+            @JsonInclude(NON_DEFAULT) Map<String, Duration> forgetIn) {}
 
     /** @param told the application, in the form of an announcement in the cluster */
     private record Entry(String id, long version, Duration lengthMs, long leftMs, String by, JsonNode told) {}
 
     /** @param reached turns an address into the one at which others reach the same host */
-    String write(LeaseMessage message, UnaryOperator<InetAddress> reached, long now) {
-        return binding(reached, now).toText(new Document(VERSION, message));
+    String write(List<LeaseEntry> entries, UnaryOperator<InetAddress> reached, long now) {
+        Document document = new Document(VERSION, new ArrayList<>(), new HashMap<>(), new HashMap<>());
+        for (LeaseEntry entry : entries) {
+            if (entry instanceof Lease lease) {
+                document.leases().add(lease);
+            } else if (entry instanceof Ended ended) {
+                document.ended().put(ended.id(), ended.version());
+                document.forgetIn().put(ended.id(), Duration.ofNanos(ended.forgetNanos() - now));
+            }
+        }
+        document.forgetIn().values().removeIf(Ended.LIFETIME::equals);
+        return binding(reached, now).toText(document);
     }
 
     /** Returns the number of characters that a lease of this application takes. */
@@ -48,10 +76,15 @@ final class LeaseCodec {
     }
 
     /** Returns nothing if the text is damaged or has another version. Leases that cannot be read are left out. */
-    Optional<LeaseMessage> read(String text, long now) {
+    Optional<List<LeaseEntry>> read(String text, long now) {
         try {
             Document document = binding(UnaryOperator.identity(), now).fromText(text, Document.class);
-            return document.v() == VERSION ? Optional.of(document.message()) : Optional.empty();
+            List<LeaseEntry> entries = new ArrayList<>(document.leases());
+            document.ended().forEach((id, version) -> {
+                Duration left = document.forgetIn().getOrDefault(id, Ended.LIFETIME);
+                entries.add(new Ended(id, version, now + left.toNanos()));
+            });
+            return document.v() == VERSION ? Optional.of(entries) : Optional.empty();
         } catch (JsonBindingException e) {
             return Optional.empty();
         }

@@ -1,9 +1,12 @@
 package io.scrimplb.app.routing.lease;
 
 import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.ReplicatedTable;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.peers.Topic;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.Effects;
@@ -51,14 +54,17 @@ public final class LeaseService implements Feature {
     /** How long a caller waits to learn who has a change on disk. A renewal waits for {@link #CHECK_AGAIN}. */
     private static final Duration STORE_WAIT = Duration.ofSeconds(3);
 
+    /** Maximum length of an encoded lease. The rest of a message is left for its header. */
+    private static final int MAX_LEASE_CHARS = Topic.MAX_CHARS - 100;
+
     private final ControlLoop control;
     private final HealthChecks checks;
     private final LeaseViews views;
-    private final SavedLeases saved;
-    private final LeaseCodec codec;
     private final LeaseTable table;
-    private final LeaseSharing sharing;
-    private final LeaseWriter writer;
+    private final LeaseStorage storage;
+    private final ReplicatedTable<LeaseEntry> replicated;
+    private final Peers peers;
+    private final Topic<List<LeaseViews.PassedCheck>> passedChecks;
     private final Worker worker;
     private final Supplier<InetAddress> ownAddress;
     private volatile List<LeasedEndpoint> restored = List.of();
@@ -66,8 +72,7 @@ public final class LeaseService implements Feature {
     private final Map<String, CompletableFuture<ControlStatus>> applied = new HashMap<>();
 
     private boolean opened;
-    private Worker.Scheduled expiry = Worker.Scheduled.NONE;
-    private Worker.@Nullable Scheduled comparing;
+    private Worker.@Nullable Scheduled sharingChecks;
 
     /** The result of a change, and who has it on disk. */
     public record Stored<T>(T result, Replication replication) {}
@@ -88,11 +93,13 @@ public final class LeaseService implements Feature {
         this.control = control;
         this.checks = checks;
         this.views = new LeaseViews(checks);
-        this.codec = new LeaseCodec();
+        LeaseCodec codec = new LeaseCodec();
         this.table = new LeaseTable(new Applied(), roster.clock(), codec::length, applicationHeapBytes);
-        this.sharing = new LeaseSharing(table, codec, peers, roster, worker, this::reached, System::nanoTime);
-        this.writer = new LeaseWriter(table, codec, saved, worker);
-        this.saved = saved;
+        this.storage = new LeaseStorage(table, codec, saved, this::reached, worker);
+        this.replicated = new ReplicatedTable<>(storage.definition(), storage, peers, roster, worker);
+        this.peers = peers;
+        this.passedChecks = peers.topic(
+                "lease-checks", Codec.of(LeaseViews.PassedCheck.class).lines());
         this.ownAddress = ownAddress;
         this.worker = worker;
     }
@@ -103,28 +110,15 @@ public final class LeaseService implements Feature {
      */
     @Override
     public void start() {
-        Optional<SavedLeases.Content> file = saved.read();
-        restored = worker.submit(() -> restore(file)).join();
-        sharing.open(this::merged, writer::stored);
+        restored = worker.submit(this::restore).join();
+        passedChecks.subscribe(worker, (from, passed) -> views.received(passed, table, worker.nanoTime()));
+        replicated.open();
     }
 
-    private List<LeasedEndpoint> restore(Optional<SavedLeases.Content> file) {
-        if (file.isPresent()) {
-            mergeSaved(file.get());
-        }
+    private List<LeasedEndpoint> restore() {
+        storage.load();
         opened = true;
-        planExpiry();
         return table.leases().stream().map(Lease::endpoint).toList();
-    }
-
-    private void mergeSaved(SavedLeases.Content file) {
-        LeaseMessage known = codec.read(file.text(), System.nanoTime()).orElse(LeaseMessage.leases(List.of()));
-        for (Lease lease : known.leases()) {
-            if (file.withTokens() || lease.endpoint().facts().claims().unlimited()) {
-                table.merge(lease);
-            }
-        }
-        known.ended().forEach((id, version) -> table.mergeEnd(id, version, System.nanoTime()));
     }
 
     /** The applications of the earlier run, to be served from the start. Call it once, after {@link #start}. */
@@ -136,14 +130,10 @@ public final class LeaseService implements Feature {
 
     /** Ends the leases of tokens that no longer count, and takes none of them from now on. Returns at once. */
     public void admitOnly(Predicate<MemberFacts> check) {
-        worker.execute(() -> table.admitOnly(check, System.nanoTime()));
-    }
-
-    private void merged(LeaseMessage message) {
-        views.received(message.answered(), table, System.nanoTime());
-        if (!message.leases().isEmpty() || !message.ended().isEmpty()) {
-            changed();
-        }
+        worker.execute(() -> {
+            table.admitOnly(check, worker.nanoTime());
+            storage.changed();
+        });
     }
 
     /**
@@ -160,20 +150,18 @@ public final class LeaseService implements Feature {
             }
             LeasedEndpoint wanted = leased(request);
             Lease before = table.find(wanted.id());
-            if (!sharing.fits(new Lease(wanted, request.length(), 0, request.by(), 0))) {
+            List<LeaseEntry> sample = List.of(new Lease(wanted, request.length(), 0, request.by(), 0));
+            if (storage.definition().codec().encoder().apply(sample).length() > MAX_LEASE_CHARS) {
                 throw refused("the application has too many settings; shorten its lists", false);
             }
-            Lease lease = table.renew(wanted, request.length(), request.by(), System.nanoTime())
+            Lease lease = table.renew(wanted, request.length(), request.by(), worker.nanoTime())
                     .orElseThrow(() -> refused(
                             "there are too many or too long announcements; remove those that are not needed, shorten their lists,"
                                     + " or raise limits.memory of the load balancer",
                             true));
-            changed();
             boolean known = before != null && before.endpoint().equals(wanted);
-            CompletableFuture<Optional<String>> written = writer.stored();
-            CompletableFuture<Replication> replicated = sharing.replicate(
-                    LeaseMessage.leases(List.of(lease)), written, known && written.isDone() ? CHECK_AGAIN : STORE_WAIT);
-            return tried(lease, known).thenCombine(replicated, Stored::new);
+            Duration timeout = known && storage.saved().isDone() ? CHECK_AGAIN : STORE_WAIT;
+            return tried(lease, known).thenCombine(replicated.put(List.of(lease), timeout), Stored::new);
         });
     }
 
@@ -255,9 +243,8 @@ public final class LeaseService implements Feature {
                     ids.add(lease.id());
                 }
             }
-            Map<String, Long> versions = new HashMap<>();
-            ids.forEach(id -> versions.put(id, table.end(id, System.nanoTime())));
-            changed();
+            List<LeaseEntry> tombstones = new ArrayList<>();
+            ids.forEach(id -> tombstones.add(table.end(id, worker.nanoTime())));
             // Wait for the control loop even if there is no lease to end, because an earlier removal may still be
             // pending.
             CompletableFuture<?> removed = control.change(registry -> false);
@@ -265,8 +252,7 @@ public final class LeaseService implements Feature {
                 removed = CompletableFuture.allOf(removed, applied.get(id));
             }
             return removed.thenCombine(
-                    sharing.replicate(LeaseMessage.ended(versions), writer.stored(), STORE_WAIT),
-                    (status, replication) -> new Stored<>(ids, replication));
+                    replicated.put(tombstones, STORE_WAIT), (status, replication) -> new Stored<>(ids, replication));
         });
     }
 
@@ -280,12 +266,12 @@ public final class LeaseService implements Feature {
             List<Lease> own = table.leases().stream()
                     .filter(lease -> lease.endpoint().belongsTo(claims))
                     .toList();
-            return CompletableFuture.completedFuture(views.of(own, control.status(), System.nanoTime()));
+            return CompletableFuture.completedFuture(views.of(own, control.status(), worker.nanoTime()));
         });
     }
 
     private LeaseView view(Lease lease, ControlStatus status) {
-        return views.of(List.of(lease), status, System.nanoTime()).get(0);
+        return views.of(List.of(lease), status, worker.nanoTime()).get(0);
     }
 
     /** The address at which other load balancers reach the same host. */
@@ -293,33 +279,11 @@ public final class LeaseService implements Feature {
         return address.isLoopbackAddress() ? ownAddress.get() : address;
     }
 
-    private void share() {
-        long now = System.nanoTime();
-        table.expire(now);
-        if (!table.leases().isEmpty()) {
-            // What is older was sent before.
-            sharing.tick(views.answered(table.leases(), now, TimeUnit.SECONDS.toNanos(2 * SHARE_SECONDS)));
-        }
-    }
-
-    /** To be called after each change of the table. */
-    private void changed() {
-        planExpiry();
-        writer.renewed();
-    }
-
-    /** Also starts the regular comparison with the other load balancers, which needs no thread before the first lease. */
-    private void planExpiry() {
-        expiry.cancel();
-        table.nextEndNanos(System.nanoTime()).ifPresent(left -> {
-            expiry = worker.after(Duration.ofNanos(left), () -> {
-                table.expire(System.nanoTime());
-                planExpiry();
-            });
-        });
-        if (comparing == null && !(table.leases().isEmpty() && table.ended().isEmpty())) {
-            comparing = worker.every(Duration.ofSeconds(SHARE_SECONDS), this::share);
-        }
+    private void shareChecks() {
+        // Older results have been sent before.
+        long maxAgeNanos = TimeUnit.SECONDS.toNanos(2 * SHARE_SECONDS);
+        passedChecks.sendSplit(
+                peers.otherIds(), views.answered(table.leases(), worker.nanoTime(), maxAgeNanos), part -> part);
     }
 
     /** Brings the registry in line with the table. */
@@ -327,6 +291,9 @@ public final class LeaseService implements Feature {
         @Override
         public void leased(LeasedEndpoint application) {
             apply(application.id(), registry -> registry.leased(application));
+            if (sharingChecks == null) {
+                sharingChecks = worker.every(Duration.ofSeconds(SHARE_SECONDS), LeaseService.this::shareChecks);
+            }
         }
 
         @Override
@@ -339,13 +306,6 @@ public final class LeaseService implements Feature {
             applied.put(id, inForce);
             // Otherwise each lease would keep a status of all applications.
             inForce.whenComplete((status, failure) -> worker.execute(() -> applied.remove(id, inForce)));
-        }
-
-        @Override
-        public void unsaved() {
-            if (opened) {
-                writer.changed();
-            }
         }
     }
 
@@ -371,10 +331,10 @@ public final class LeaseService implements Feature {
         worker.execute(() -> {
             // Otherwise the file still has the leases of the earlier run.
             if (opened) {
-                writer.write(true);
+                storage.write(true);
             }
         });
         worker.close(Duration.ofSeconds(2));
-        sharing.close();
+        replicated.close();
     }
 }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.lease;
 
 import io.scrimplb.app.core.peers.HybridClock;
+import io.scrimplb.app.routing.lease.LeaseEntry.Ended;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
@@ -10,16 +11,14 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,9 +43,6 @@ final class LeaseTable {
     static final int MAX_CHARS = 2_700_000;
     /** Bytes of the heap for applications that allow one character. Leases then take an eighth of it, served or not. */
     private static final int HEAP_BYTES_PER_CHAR = 32;
-    /** Longer than any lease, so that nobody remembers a lease that was ended longer ago. */
-    static final long KEEP_ENDED_NANOS = TimeUnit.HOURS.toNanos(2);
-
     /** Ended leases that are remembered. The oldest makes room. */
     static final int MAX_ENDED = 2 * MAX_LEASES;
 
@@ -59,9 +55,10 @@ final class LeaseTable {
     private final Map<String, Lease> leases = new TreeMap<>();
     /** Characters of each lease, by its id. */
     private final Map<String, Integer> chars = new HashMap<>();
-    /** By id, the oldest first. */
-    private final Map<String, Ended> ended = new LinkedHashMap<>();
 
+    private final Map<String, Ended> ended = new HashMap<>();
+
+    private boolean unsaved;
     private Predicate<MemberFacts> admitted = facts -> true;
 
     /** Is told when an application appears, changes or goes. Renewals alone change nothing. */
@@ -70,13 +67,7 @@ final class LeaseTable {
 
         /** @param deleted false if only its time is over */
         void ended(String id, boolean deleted);
-
-        /** The file would no longer keep what was promised. A renewal for the same time does not cause this. */
-        void unsaved();
     }
-
-    /** @param atNanos when this load balancer learned of it */
-    record Ended(long version, long atNanos) {}
 
     /** @param size characters of an application as other load balancers get it */
     LeaseTable(Changes changes, HybridClock clock, ToIntFunction<LeasedEndpoint> size, long applicationHeapBytes) {
@@ -96,9 +87,25 @@ final class LeaseTable {
         return leases.get(id);
     }
 
-    /** By id. */
-    Map<String, Ended> ended() {
-        return Collections.unmodifiableMap(ended);
+    List<LeaseEntry> entries() {
+        List<LeaseEntry> entries = new ArrayList<>(leases.values());
+        entries.addAll(ended.values());
+        return entries;
+    }
+
+    /** Returns the tombstones, the newest first. The order is the same on all load balancers. */
+    Stream<Ended> tombstones() {
+        return ended.values().stream()
+                .sorted(Comparator.comparingLong(Ended::version)
+                        .thenComparing(Ended::id)
+                        .reversed());
+    }
+
+    /** Returns whether the file has become outdated since the last call. A renewal for the same length does not outdate it. */
+    boolean takeUnsaved() {
+        boolean result = unsaved;
+        unsaved = false;
+        return result;
     }
 
     /**
@@ -162,15 +169,11 @@ final class LeaseTable {
         return shortest.subList(0, count);
     }
 
-    /**
-     * Ends a lease at once.
-     *
-     * @return the version that ends it on other load balancers, too
-     */
-    long end(String id, long now) {
-        long version = nextVersion(id);
-        close(id, version, now);
-        return version;
+    /** Ends a lease at once, and returns the tombstone that ends it on the other load balancers. */
+    Ended end(String id, long now) {
+        Ended tombstone = Ended.at(now, id, nextVersion(id));
+        close(tombstone);
+        return tombstone;
     }
 
     private long nextVersion(String id) {
@@ -181,7 +184,15 @@ final class LeaseTable {
     }
 
     /** Takes a lease from another load balancer, or from the disk. */
-    void merge(Lease other) {
+    void merge(LeaseEntry entry) {
+        if (entry instanceof Lease lease) {
+            mergeLease(lease);
+        } else if (entry instanceof Ended tombstone) {
+            mergeEnd(tombstone);
+        }
+    }
+
+    private void mergeLease(Lease other) {
         Lease known = leases.get(other.id());
         Ended over = ended.get(other.id());
         if ((over != null && over.version() >= other.version())
@@ -198,12 +209,12 @@ final class LeaseTable {
         }
     }
 
-    /** Records that another load balancer knows the end of a lease. */
-    void mergeEnd(String id, long version, long now) {
-        Lease known = leases.get(id);
-        Ended over = ended.get(id);
-        if ((known == null || known.version() <= version) && (over == null || over.version() < version)) {
-            close(id, version, now);
+    private void mergeEnd(Ended other) {
+        Lease known = leases.get(other.id());
+        Ended over = ended.get(other.id());
+        if ((known == null || known.version() <= other.version())
+                && (over == null || over.version() < other.version())) {
+            close(other);
         }
     }
 
@@ -212,7 +223,7 @@ final class LeaseTable {
         admitted = check;
         List.copyOf(leases.values()).stream()
                 .filter(lease -> !check.test(lease.endpoint().facts()))
-                .forEach(lease -> close(lease.id(), lease.version(), now));
+                .forEach(lease -> close(Ended.at(now, lease.id(), lease.version())));
     }
 
     /** Ends leases whose time is over. */
@@ -223,10 +234,10 @@ final class LeaseTable {
                 over.add(lease);
             }
         }
-        over.forEach(lease -> close(lease.id(), lease.version(), now));
-        Iterator<Ended> oldest = ended.values().iterator();
-        while (oldest.hasNext() && (now - oldest.next().atNanos() > KEEP_ENDED_NANOS || ended.size() > MAX_ENDED)) {
-            oldest.remove();
+        over.forEach(lease -> close(Ended.at(now, lease.id(), lease.version())));
+        ended.values().removeIf(tombstone -> tombstone.forgetNanos() - now < 0);
+        if (ended.size() > MAX_ENDED) {
+            tombstones().skip(MAX_ENDED).map(Ended::id).toList().forEach(ended::remove);
         }
     }
 
@@ -245,19 +256,19 @@ final class LeaseTable {
         if (before == null
                 || !before.endpoint().equals(lease.endpoint())
                 || !before.length().equals(lease.length())) {
-            changes.unsaved();
+            unsaved = true;
         }
     }
 
-    private void close(String id, long version, long now) {
-        ended.remove(id);
-        ended.put(id, new Ended(version, now));
+    private void close(Ended tombstone) {
+        String id = tombstone.id();
+        ended.put(id, tombstone);
         chars.remove(id);
         Lease over = leases.remove(id);
         if (over != null) {
             // A lease that expires keeps its version.
-            changes.ended(id, version > over.version());
+            changes.ended(id, tombstone.version() > over.version());
         }
-        changes.unsaved();
+        unsaved = true;
     }
 }

@@ -10,6 +10,7 @@ import io.scrimplb.proxy.check.HealthChecks;
 import io.scrimplb.proxy.check.LastCheck;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -24,6 +25,9 @@ import java.util.stream.Stream;
  * last answered. Not thread-safe.
  */
 final class LeaseViews {
+    /** Tells other load balancers how long ago the endpoint of a lease last passed a health check. */
+    record PassedCheck(String id, long ageNanos) {}
+
     private final HealthChecks checks;
     /** When endpoints last passed a check of another load balancer, in time of this process, by id of the lease. */
     private final Map<String, Long> elsewhere = new HashMap<>();
@@ -90,24 +94,24 @@ final class LeaseViews {
                         .toList());
     }
 
-    /** Takes what another load balancer says: nanoseconds since endpoints last passed its checks, by id of the lease. */
-    void received(Map<String, Long> answered, LeaseTable table, long now) {
-        answered.forEach((id, nanos) -> {
-            if (table.find(id) != null) {
-                elsewhere.merge(id, now - nanos, LeaseViews::later);
+    /** Records the results of another load balancer's checks. */
+    void received(List<PassedCheck> passed, LeaseTable table, long now) {
+        for (PassedCheck check : passed) {
+            if (table.find(check.id()) != null) {
+                elsewhere.merge(check.id(), now - check.ageNanos(), LeaseViews::later);
             }
-        });
+        }
     }
 
     /** The same of this load balancer's own checks, for the others. Also forgets leases that have ended. */
-    Map<String, Long> answered(Collection<Lease> leases, long now, long maxAgeNanos) {
+    List<PassedCheck> answered(Collection<Lease> leases, long now, long maxAgeNanos) {
         Map<String, Lease> byId = leases.stream().collect(Collectors.toMap(Lease::id, lease -> lease));
         elsewhere.keySet().retainAll(byId.keySet());
-        Map<String, Long> answered = new HashMap<>();
+        List<PassedCheck> answered = new ArrayList<>();
         last(byId)
                 .forEach((id, check) -> check.passedNanos().ifPresent(at -> {
                     if (now - at <= maxAgeNanos) {
-                        answered.put(id, now - at);
+                        answered.add(new PassedCheck(id, now - at));
                     }
                 }));
         return answered;

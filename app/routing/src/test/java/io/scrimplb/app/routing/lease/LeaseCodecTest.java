@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
@@ -21,7 +22,7 @@ class LeaseCodecTest {
     void theFileKeepsItsShape() {
         String file = "{\"v\":1,\"leases\":[" + LEASE + "],\"ended\":{\"shop@10.0.0.8:80\":2}}";
 
-        LeaseMessage read = codec.read(file, 7).orElseThrow();
+        List<LeaseEntry> read = codec.read(file, 7).orElseThrow();
 
         assertThat(codec.write(read, UnaryOperator.identity(), 7)).isEqualTo(file);
     }
@@ -30,9 +31,7 @@ class LeaseCodecTest {
     void aLeaseThatCannotBeReadIsLeftOut() {
         String file = "{\"v\":1,\"leases\":[{}," + LEASE.replace("\"10.0.0.7\"", "\"host.test\"") + "," + LEASE + "]}";
 
-        assertThat(codec.read(file, 0).orElseThrow().leases())
-                .extracting(Lease::id)
-                .containsExactly(ID);
+        assertThat(codec.read(file, 0).orElseThrow()).extracting(LeaseEntry::id).containsExactly(ID);
     }
 
     @Test

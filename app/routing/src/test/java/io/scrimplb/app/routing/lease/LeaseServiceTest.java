@@ -273,15 +273,17 @@ class LeaseServiceTest {
         leases = service(network.join("own", new Peers()), Worker.named("leases"));
         AtomicInteger digests = new AtomicInteger();
         network.tap(message -> {
-            // The first digest greets the other load balancer.
-            if (message.text().contains("digest") && digests.incrementAndGet() == 2) {
+            // A mutual comparison greets the other load balancer, and is not a regular one.
+            if (message.topic().equals("leases-digest")
+                    && message.text().contains("\"mutual\":false")
+                    && digests.incrementAndGet() == 1) {
                 throw new OutOfMemoryError("in a test");
             }
         });
 
         open();
 
-        await().until(() -> digests.get() > 2);
+        await().until(() -> digests.get() > 1);
     }
 
     @Test

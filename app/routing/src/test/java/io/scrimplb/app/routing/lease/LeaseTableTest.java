@@ -5,12 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.peers.HybridClock;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.TestCluster;
+import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.PortRange;
+import io.scrimplb.seed.io.IpLiteral;
+import java.net.InetAddress;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** What fits into the table. */
@@ -30,17 +34,23 @@ class LeaseTableTest {
 
                     @Override
                     public void ended(String id, boolean deleted) {}
-
-                    @Override
-                    public void unsaved() {}
                 },
                 new HybridClock(Clock.systemUTC(), System::nanoTime),
                 application -> chars,
                 heapBytes);
     }
 
+    static LeasedEndpoint application(String name, String address) {
+        InetAddress at = IpLiteral.parse(address).orElseThrow();
+        return new LeasedEndpoint(
+                LeasedEndpoint.id(name, at, 8081, Claims.UNLIMITED),
+                at,
+                Application.named(name).withDomains(List.of(name + ".test")).withPort(8081),
+                new MemberFacts(Claims.UNLIMITED, Optional.of(at)));
+    }
+
     private boolean announce(String name, Claims claims) {
-        LeasedEndpoint usual = SimulatedBalancers.application(name, "10.0.0.7");
+        LeasedEndpoint usual = application(name, "10.0.0.7");
         LeasedEndpoint application = new LeasedEndpoint(
                 LeasedEndpoint.id(name, usual.address(), 8081, claims),
                 usual.address(),
@@ -86,10 +96,7 @@ class LeaseTableTest {
                 .orElseThrow()
                 .endpoint();
         LeasedEndpoint grown = new LeasedEndpoint(
-                known.id(),
-                known.address(),
-                SimulatedBalancers.application("other", "10.0.0.7").application(),
-                known.facts());
+                known.id(), known.address(), application("other", "10.0.0.7").application(), known.facts());
         assertThat(table.renew(grown, Duration.ofMinutes(1), "alice", 0)).isEmpty();
     }
 
@@ -97,7 +104,7 @@ class LeaseTableTest {
     void whatIsSavedFitsIntoTheFile() {
         for (int i = 0; i < 200; i++) {
             // From other load balancers, after a partition.
-            table.merge(new Lease(SimulatedBalancers.application("m" + i, "10.0.0.7"), Duration.ZERO, 1, "", 1));
+            table.merge(new Lease(application("m" + i, "10.0.0.7"), Duration.ZERO, 1, "", 1));
         }
         chars = 100;
         assertThat(table.toSave()).hasSize(LeaseTable.MAX_CHARS / LONG);

@@ -31,10 +31,9 @@ import org.junit.jupiter.api.Test;
  * A checker of histories in the manner of Jepsen. Operators write at all load balancers while a nemesis pauses, cuts, crashes and wipes
  * them and sets their clocks. After the repair, the answers that the operators got are held against what is left.
  *
- * <p>More histories with {@code -Dscrimp.histories=10000}; one again with {@code -Dscrimp.seed=N}.
+ * <p>More histories with {@code -Dscrimp.histories=10000}; {@code -Dscrimp.test.seed=N} sets the first seed.
  */
 final class StoreHistoryTest {
-    private static final int HISTORIES = Integer.getInteger("scrimp.histories", TestSize.of(12, 60));
     private static final int STEPS = 50;
 
     /** Each write adds a key of its own. */
@@ -98,14 +97,14 @@ final class StoreHistoryTest {
 
     @Test
     void whatWasAcknowledgedIsKeptAndEveryAnswerIsTrue() {
-        Long only = Long.getLong("scrimp.seed");
-        for (long seed = only == null ? 1 : only; seed <= (only == null ? HISTORIES : only); seed++) {
+        int[] seeds = SimulatedFleet.seeds(TestSize.of(13, 61)).toArray();
+        for (int seed : seeds) {
             run(seed);
             List<String> violations = violations();
             assertThat(violations).as(() -> String.join("\n", fleet.events)).isEmpty();
         }
         System.out.println("FIGURE histories of the store: " + figures);
-        if (only == null) {
+        if (seeds.length > 1) {
             assertThat(figures).containsKeys("SAVED", "PROVISIONAL", "REFUSED", "UNKNOWN", "conflicts");
         }
     }

@@ -3,16 +3,15 @@ package io.scrimplb.app.routing.rollout.service;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.Codec;
-import io.scrimplb.app.core.peers.PauseDetector;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.ReplicatedTable;
 import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.app.core.peers.Replicator;
 import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.app.core.peers.TableDefinition;
+import io.scrimplb.app.core.peers.TableStorage;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.routing.control.RegistryAccess;
-import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.app.routing.rollout.RolloutMessage;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
@@ -22,27 +21,32 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Lets time pass for the roll-outs of a load balancer, tells the other load balancers about them, and keeps them on disk. Thread-safe. */
-public final class RolloutService implements Feature {
-    /** The text of the message that asks for all roll-outs. */
-    private static final String ASK = "?";
+public final class RolloutService implements Feature, TableStorage<RolloutMessage> {
+    /**
+     * An entry also reports which versions serve at its sender, so it is fetched even if the state is equal. These
+     * reports expire and are pushed every {@link #REPEAT_TICKS}, which leaves little for comparisons to repair. The
+     * timeout is shorter than the time for which requests wait for a version.
+     */
+    private static final TableDefinition<RolloutMessage> DEFINITION = TableDefinition.of(
+                    "rollout",
+                    new Codec<>(RolloutService::encode, RolloutService::decode),
+                    RolloutMessage::application,
+                    message -> message.state().decidedAt())
+            .withFetch(TableDefinition.Fetch.EVERYTHING)
+            .withInterval(Duration.ofMinutes(10))
+            .withTimeout(Duration.ofSeconds(3));
 
-    /** The text of the message that ends the answer. */
-    private static final String END = ".";
+    private static final String NOT_READY = "waiting for the other load balancers to report which versions they serve";
 
     private static final Duration TICK = Duration.ofSeconds(1);
 
@@ -52,30 +56,17 @@ public final class RolloutService implements Feature {
     /** A process that was stopped for longer has seen nothing meanwhile, so that time does not count. */
     private static final Duration LONGEST_TICK = Duration.ofSeconds(3);
 
-    /** How often a load balancer that has joined asks the others, with a tick in between. Requests wait longer than that. */
-    private static final int ASK_ATTEMPTS = 3;
-
     /** How long an operator waits to learn who has a decision on disk. */
     private static final Duration STORE_WAIT = Duration.ofSeconds(3);
 
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(2);
     private static final Logger log = LoggerFactory.getLogger(RolloutService.class);
 
-    /** @param signal {@link #ASK} or {@link #END} in a message without roll-outs; else empty */
-    private record Batch(List<RolloutMessage> rollouts, String signal) {
-        Batch(List<RolloutMessage> rollouts) {
-            this(rollouts, "");
-        }
-    }
-
     private final RegistryAccess control;
     private final Worker worker;
-    private final LongSupplier nanoTime;
     private final Peers peers;
     private final Roster roster;
-    private final PauseDetector pauses;
-    private final Topic<Batch> topic;
-    private final Replicator<Batch> decisions;
+    private final ReplicatedTable<RolloutMessage> table;
 
     /** Whether a tick waits for the control thread. So they do not pile up. */
     private final AtomicBoolean ticking = new AtomicBoolean();
@@ -91,17 +82,7 @@ public final class RolloutService implements Feature {
     private final SavedRollouts saved;
     private final Rollouts.Traffic meter;
 
-    /** Ids of the load balancers that were there first and have not told their roll-outs yet. */
-    private final Set<String> unanswered = new HashSet<>();
-
-    /**
-     * For each peer ID, the time at which that peer last sent its roll-outs after this process had been paused, as
-     * {@link #millis}.
-     */
-    private final Map<String, Long> answeredAt = new HashMap<>();
-
     private long ticks;
-    private boolean changedByMessage;
     private boolean publishing;
 
     /**
@@ -112,10 +93,7 @@ public final class RolloutService implements Feature {
      */
     public record Decided(List<RolloutPlan.Entry> changes, Optional<Replication> replication) {}
 
-    /**
-     * @param rollouts those of the registry
-     * @param nanoTime as {@link System#nanoTime}
-     */
+    /** @param rollouts those of the registry */
     public RolloutService(
             RegistryAccess control,
             Rollouts rollouts,
@@ -123,8 +101,7 @@ public final class RolloutService implements Feature {
             Peers peers,
             Roster roster,
             SavedRollouts saved,
-            Worker worker,
-            LongSupplier nanoTime) {
+            Worker worker) {
         this.control = control;
         this.rollouts = rollouts;
         this.meter = meter;
@@ -132,11 +109,7 @@ public final class RolloutService implements Feature {
         this.roster = roster;
         this.saved = saved;
         this.worker = worker;
-        this.nanoTime = nanoTime;
-        this.pauses = new PauseDetector(this::millis);
-        Codec<Batch> batches = new Codec<>(this::encode, this::decode);
-        this.topic = peers.topic("rollout", batches);
-        this.decisions = new Replicator<>("rollout", batches, peers, roster, worker);
+        this.table = new ReplicatedTable<>(DEFINITION, this, peers, roster, worker);
     }
 
     /** Reads what an earlier run knew, before the control loop starts. */
@@ -144,27 +117,17 @@ public final class RolloutService implements Feature {
     public void open(FeatureContext context) {
         saved.read().forEach(message -> rollouts.received("", message));
         rollouts.onServingChanged(this::publishSoon);
-        topic.subscribe(this::onControlThread, this::received);
-        decisions.open(this::onControlThread, (from, batch) -> {
-            received(from, batch);
-            return saved.write(rollouts.toSave());
-        });
         // On the cluster's thread, so that the roll-outs get a view before the backends in it announce anything.
-        peers.watch(Runnable::run, view -> viewChanged(view, context));
-        context.addCatchUpCheck(() -> asking || hasMissedDecisions()
-                ? List.of("the other load balancers have not said yet which versions serve")
-                : List.of());
+        peers.watch(Runnable::run, this::viewChanged);
+        table.open(context, NOT_READY);
+        // After the table has caught up, the versions still have to be chosen.
+        context.addCatchUpCheck(() -> asking && table.isCaughtUp() ? List.of(NOT_READY) : List.of());
     }
 
     @Override
     public void start() {
-        lastTickNanos = nanoTime.getAsLong();
-        worker.every(TICK, () -> {
-            if (hasMissedDecisions()) {
-                topic.send(peers.otherIds(), new Batch(List.of(), ASK));
-            }
-            askForTick();
-        });
+        lastTickNanos = worker.nanoTime();
+        worker.every(TICK, this::askForTick);
         // Requests wait until the others have heard of it.
         meter.onNews(() -> {
             if (!peers.otherIds().isEmpty()) {
@@ -173,58 +136,32 @@ public final class RolloutService implements Feature {
         });
     }
 
-    private void viewChanged(PeerView view, FeatureContext context) {
-        boolean first = !viewed.getAndSet(true);
-        // One that catches up with anything else, as after a pause, has missed decisions too. One that is ready stays
-        // so.
-        if (!view.others().isEmpty() && (first || (!asking && !context.isCaughtUp()))) {
+    private void viewChanged(PeerView view) {
+        if (!viewed.getAndSet(true) && !view.others().isEmpty()) {
             asking = true;
-            onControlThread(() -> {
-                rollouts.asking(first);
-                changedByMessage = true;
-                unanswered.addAll(view.otherIds());
-                ask(ASK_ATTEMPTS);
-            });
-        } else {
-            view.joined().forEach(other -> topic.send(other.id(), new Batch(List.of(), ASK)));
+            var unusedStart = setAsking(true);
+            var unusedEnd = table.firstCatchUp()
+                    .thenCompose(caughtUp -> setAsking(false))
+                    .thenRun(() -> asking = false);
         }
         for (Member gone : view.left()) {
-            onControlThread(() -> {
-                changedByMessage |= rollouts.left(gone.id());
-                answeredAt.remove(gone.id());
-                answered(List.of(gone.id()));
+            // Pass through the worker, so that this does not overtake the peer's last reports.
+            worker.execute(() -> {
+                var unused = control.change(registry -> rollouts.left(gone.id()) && registry.rolloutsChanged());
             });
         }
     }
 
-    private void ask(int attempts) {
-        if (attempts == 0) {
-            answered(List.copyOf(unanswered));
-        } else if (!unanswered.isEmpty()) {
-            topic.send(List.copyOf(unanswered), new Batch(List.of(), ASK));
-            worker.after(TICK, () -> onControlThread(() -> ask(attempts - 1)));
-        }
-    }
-
-    private void answered(List<String> ids) {
-        if (unanswered.removeAll(ids) && unanswered.isEmpty()) {
-            rollouts.asking(false);
-            var unused = control.change(registry -> registry.rolloutsChanged()).thenRun(() -> asking = false);
-        }
-    }
-
-    private long millis() {
-        return TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong());
-    }
-
-    private boolean hasMissedDecisions() {
-        return pauses.isStale()
-                && (!peers.otherIds().isEmpty() || !roster.unreachable().isEmpty());
+    private CompletableFuture<?> setAsking(boolean waits) {
+        return control.change(registry -> {
+            rollouts.asking(waits);
+            return registry.rolloutsChanged();
+        });
     }
 
     private void askForTick() {
         if (!rollouts.isActive() && !measuring) {
-            lastTickNanos = nanoTime.getAsLong();
+            lastTickNanos = worker.nanoTime();
             return;
         }
         if (!ticking.compareAndSet(false, true)) {
@@ -240,7 +177,7 @@ public final class RolloutService implements Feature {
 
     private boolean tick() {
         ticking.set(false);
-        long now = nanoTime.getAsLong();
+        long now = worker.nanoTime();
         Duration elapsed = Duration.ofNanos(Math.min(now - lastTickNanos, LONGEST_TICK.toNanos()));
         lastTickNanos = now;
         boolean changed = rollouts.tick(elapsed, meter, timestamp());
@@ -258,9 +195,10 @@ public final class RolloutService implements Feature {
     private void publishSoon() {
         if (!publishing) {
             publishing = true;
-            onControlThread(() -> {
+            var unused = control.change(registry -> {
                 publishing = false;
                 publish(false);
+                return false;
             });
         }
     }
@@ -279,62 +217,50 @@ public final class RolloutService implements Feature {
                     .forEach(news::add);
         }
         if (!news.isEmpty()) {
-            worker.execute(() -> topic.sendSplit(peers.otherIds(), news, Batch::new));
+            worker.execute(() -> table.push(news));
         }
         var unused = saved.write(rollouts.toSave());
     }
 
-    private String encode(Batch batch) {
-        return batch.signal()
-                + batch.rollouts().stream()
-                        .map(one -> RolloutCodec.write(one) + '\n')
-                        .collect(Collectors.joining());
+    private static String encode(List<RolloutMessage> messages) {
+        return messages.stream().map(RolloutCodec::write).collect(Collectors.joining("\n"));
     }
 
-    private Batch decode(String text) throws IOException {
-        if (text.equals(ASK) || text.equals(END)) {
-            return new Batch(List.of(), text);
-        }
+    private static List<RolloutMessage> decode(String text) throws IOException {
         List<RolloutMessage> all = RolloutCodec.read(text);
-        if (all.isEmpty()) {
+        if (all.isEmpty() && !text.isEmpty()) {
             throw new IOException("no line is a roll-out");
         }
-        return new Batch(all);
+        return all;
     }
 
-    private void onControlThread(Runnable task) {
-        var unused = control.change(registry -> {
-            changedByMessage = false;
-            task.run();
-            return changedByMessage && registry.rolloutsChanged();
+    @Override
+    public CompletableFuture<List<Shard<RolloutMessage>>> read() {
+        return control.ask(registry -> DEFINITION.snapshot(rollouts.messages()));
+    }
+
+    @Override
+    public CompletableFuture<?> merge(Optional<Member> sender, List<RolloutMessage> messages) {
+        String id = sender.orElseThrow().id();
+        return control.change(registry -> {
+            boolean changed = false;
+            for (RolloutMessage message : messages) {
+                changed |= rollouts.received(id, message);
+            }
+            if (rollouts.isProbeDue()) {
+                askForTick();
+            }
+            if (changed) {
+                // Not at the next tick: this process may be replaced right after a decision elsewhere.
+                publishSoon();
+            }
+            return changed && registry.rolloutsChanged();
         });
     }
 
-    private void received(Member from, Batch batch) {
-        batch.rollouts().forEach(one -> changedByMessage |= rollouts.received(from.id(), one));
-        if (rollouts.isProbeDue()) {
-            askForTick();
-        }
-        if (batch.signal().equals(END)) {
-            answered(List.of(from.id()));
-            if (pauses.isStale()) {
-                answeredAt.put(from.id(), millis());
-                // Wait for all peers, because the first one to answer may have missed a decision too.
-                long heardAt = peers.otherIds().stream()
-                        .mapToLong(id -> answeredAt.getOrDefault(id, Long.MIN_VALUE))
-                        .reduce(millis(), Math::min);
-                var unused = control.change(Registry::rolloutsChanged).thenRun(() -> pauses.caughtUpTo(heardAt));
-            }
-        } else if (batch.signal().equals(ASK)) {
-            List<RolloutMessage> all = rollouts.messages();
-            worker.execute(() -> {
-                topic.sendSplit(List.of(from.id()), all, Batch::new);
-                topic.send(from.id(), new Batch(List.of(), END));
-            });
-        } else if (changedByMessage) {
-            // Not at the next tick: this process may be replaced right after a decision elsewhere.
-            publishSoon();
-        }
+    @Override
+    public CompletableFuture<Optional<String>> saved() {
+        return control.ask(registry -> saved.write(rollouts.toSave())).thenCompose(written -> written);
     }
 
     /**
@@ -367,12 +293,10 @@ public final class RolloutService implements Feature {
     }
 
     private CompletableFuture<Replication> replicate(String application) {
-        Batch state = new Batch(rollouts.messages().stream()
+        List<RolloutMessage> state = rollouts.messages().stream()
                 .filter(message -> message.application().equals(application))
-                .toList());
-        CompletableFuture<Optional<String>> written = saved.write(rollouts.toSave());
-        return worker.submit(() -> decisions.replicate(state, written, STORE_WAIT))
-                .thenCompose(stored -> stored);
+                .toList();
+        return worker.submit(() -> table.replicate(state, STORE_WAIT)).thenCompose(stored -> stored);
     }
 
     @Override
@@ -383,6 +307,6 @@ public final class RolloutService implements Feature {
     @Override
     public void close() {
         worker.close(CLOSE_WAIT);
-        decisions.close();
+        table.close();
     }
 }

@@ -20,7 +20,6 @@ public final class SavedRollouts {
     private final ClusterMark cluster;
 
     private List<RolloutMessage> written = List.of();
-    private CompletableFuture<Optional<String>> result = CompletableFuture.completedFuture(Optional.empty());
 
     /** @param cluster identifies the cluster; the file of another one is not used */
     public SavedRollouts(SavedStates files, ClusterMark cluster) {
@@ -41,11 +40,11 @@ public final class SavedRollouts {
      * @return why it cannot be written; empty if it is on disk
      */
     CompletableFuture<Optional<String>> write(List<RolloutMessage> messages) {
-        if (!written.equals(messages) || result.getNow(Optional.empty()).isPresent()) {
+        if (!written.equals(messages)) {
             written = messages;
-            result = file.save(() -> text(messages));
+            var unused = file.save(() -> text(messages));
         }
-        return result;
+        return file.saved();
     }
 
     private String text(List<RolloutMessage> messages) {

@@ -16,7 +16,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -27,8 +26,6 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(3_600)
 class RolloutHistoryTest {
-    private static final int HISTORIES = Integer.getInteger("scrimp.histories", TestSize.of(10, 40));
-    private static final int FIRST_SEED = Integer.getInteger("scrimp.test.seed", 0);
     private static final int STEPS = 14;
 
     /** Pauses and crashes end within 20 s, and a load balancer takes a version as the current one after 15 s. */
@@ -36,7 +33,7 @@ class RolloutHistoryTest {
 
     @Test
     void acknowledgedDecisionsHoldAndIncompatibleVersionsDoNotServeTogether() {
-        IntStream.range(FIRST_SEED, FIRST_SEED + HISTORIES).forEach(RolloutHistoryTest::check);
+        SimulatedFleet.seeds(TestSize.of(10, 40)).forEach(RolloutHistoryTest::check);
     }
 
     /** In this history the current version is promoted on one side and held on another, before a load balancer joins. */
@@ -53,12 +50,7 @@ class RolloutHistoryTest {
 
     private static void check(int seed) {
         History history = new History(seed);
-        try {
-            history.run();
-        } catch (AssertionError e) {
-            history.fleet.events.forEach(System.out::println);
-            throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
-        }
+        history.fleet.check(history::run);
     }
 
     /** A request of an operator. It may have taken effect even if it was never answered. */

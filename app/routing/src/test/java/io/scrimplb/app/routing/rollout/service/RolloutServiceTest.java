@@ -71,8 +71,7 @@ final class RolloutServiceTest {
                     peers,
                     roster,
                     new SavedRollouts(files, new ClusterMark("one", "0000", "0000")),
-                    Worker.named("rollouts"),
-                    System::nanoTime);
+                    Worker.named("rollouts"));
             List<Feature> order = List.of(Features.OTHERS);
             features = new Features(
                     List.of(

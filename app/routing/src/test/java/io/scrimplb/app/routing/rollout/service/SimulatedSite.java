@@ -158,11 +158,11 @@ final class SimulatedSite {
                     process.peers,
                     process.roster,
                     new SavedRollouts(process.files, new ClusterMark("one", "0000", "0000")),
-                    process.worker(),
-                    () -> fleet.millis() * 1_000_000);
+                    process.worker());
             SavedBackends saved =
                     new SavedBackends(process.files, new ClusterMark("one", "0000", "0000"), process.clock);
-            new AwayBackends(this::change, process.peers, saved.codec(), process.worker()).open(context);
+            new AwayBackends(this::change, process.peers, process.roster, saved.codec(), process.worker())
+                    .open(context);
             rollouts.open(context);
             rollouts.start();
             process.peers.watch(Runnable::run, view -> seeBackends());

@@ -1,0 +1,24 @@
+package io.scrimplb.app.routing.lease;
+
+import java.time.Duration;
+
+/** An entry in the replicated table of leases: a lease, or the tombstone of a lease that has ended. */
+sealed interface LeaseEntry permits Lease, LeaseEntry.Ended {
+    String id();
+
+    long version();
+
+    /**
+     * Prevents a load balancer that missed the end of a lease from bringing it back.
+     *
+     * @param forgetNanos when the tombstone is dropped, on the monotonic clock of this process
+     */
+    record Ended(String id, long version, long forgetNanos) implements LeaseEntry {
+        /** Longer than any lease, so that no load balancer still has the lease when its tombstone is dropped. */
+        static final Duration LIFETIME = Duration.ofHours(2);
+
+        static Ended at(long now, String id, long version) {
+            return new Ended(id, version, now + LIFETIME.toNanos());
+        }
+    }
+}

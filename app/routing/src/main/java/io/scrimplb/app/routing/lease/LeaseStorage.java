@@ -1,0 +1,147 @@
+package io.scrimplb.app.routing.lease;
+
+import io.scrimplb.app.core.peers.Codec;
+import io.scrimplb.app.core.peers.TableDefinition;
+import io.scrimplb.app.core.peers.TableStorage;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.membership.Member;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Ends the leases of a {@link LeaseTable} on time, and saves them. Until the process stops, the file gives each lease
+ * its full length, so a crash shortens no lease and a plain renewal needs no write. Used only on the leases' worker.
+ */
+final class LeaseStorage implements TableStorage<LeaseEntry> {
+    /** How long changes are collected before they are written, because each write contains all leases. */
+    private static final Duration BATCH = Duration.ofMillis(50);
+
+    /** The delay before renewals are written, which keeps the file from becoming too old to be used. */
+    private static final Duration REFRESH = Duration.ofSeconds(15);
+
+    /** The number of tombstones that are saved. Each takes up to 150 characters. */
+    private static final int SAVED_TOMBSTONES = 2_000;
+
+    private final LeaseTable table;
+    private final LeaseCodec codec;
+    private final SavedLeases file;
+    private final Worker worker;
+    private final TableDefinition<LeaseEntry> definition;
+
+    /** The result of the write that contains the last change. */
+    private CompletableFuture<Optional<String>> stored = CompletableFuture.completedFuture(Optional.empty());
+
+    private boolean writePlanned;
+    private Worker.@Nullable Scheduled refresh;
+    private Worker.Scheduled expiry = Worker.Scheduled.NONE;
+
+    /** @param reached converts an address to the one at which other load balancers reach the same host */
+    LeaseStorage(
+            LeaseTable table, LeaseCodec codec, SavedLeases file, UnaryOperator<InetAddress> reached, Worker worker) {
+        this.table = table;
+        this.codec = codec;
+        this.file = file;
+        this.worker = worker;
+        Codec<List<LeaseEntry>> messages = new Codec<>(
+                entries -> codec.write(entries, reached, worker.nanoTime()),
+                text -> codec.read(text, worker.nanoTime()).orElseThrow());
+        // The tombstone of an expired lease has the same version as the lease.
+        this.definition = TableDefinition.of(
+                "leases",
+                messages,
+                LeaseEntry::id,
+                entry -> entry instanceof Lease ? entry.version() : -entry.version());
+    }
+
+    TableDefinition<LeaseEntry> definition() {
+        return definition;
+    }
+
+    /** Reads the file of an earlier run. Blocks. */
+    void load() {
+        SavedLeases.Content content = file.read().orElse(null);
+        if (content == null) {
+            return;
+        }
+        for (LeaseEntry entry : codec.read(content.text(), worker.nanoTime()).orElse(List.of())) {
+            boolean ofToken = entry instanceof Lease lease
+                    && !lease.endpoint().facts().claims().unlimited();
+            if (content.withTokens() || !ofToken) {
+                table.merge(entry);
+            }
+        }
+        table.takeUnsaved();
+        changed();
+    }
+
+    @Override
+    public CompletableFuture<List<Shard<LeaseEntry>>> read() {
+        expire();
+        return CompletableFuture.completedFuture(definition.snapshot(table.entries()));
+    }
+
+    @Override
+    public CompletableFuture<?> merge(Optional<Member> sender, List<LeaseEntry> entries) {
+        entries.forEach(table::merge);
+        changed();
+        if (refresh == null && !entries.isEmpty()) {
+            refresh = worker.after(REFRESH, () -> {
+                refresh = null;
+                expire();
+                write(false);
+            });
+        }
+        return CompletableFuture.completedFuture(true);
+    }
+
+    @Override
+    public CompletableFuture<Optional<String>> saved() {
+        // After a failure, the disk may be working again.
+        if (table.takeUnsaved() || stored.getNow(Optional.empty()).isPresent()) {
+            planWrite();
+        }
+        return stored;
+    }
+
+    /** Schedules the next expiry, and a write if necessary. Call it after changing the table directly. */
+    void changed() {
+        expiry.cancel();
+        table.nextEndNanos(worker.nanoTime())
+                .ifPresent(left -> expiry = worker.after(Duration.ofNanos(left), this::expire));
+        if (table.takeUnsaved()) {
+            planWrite();
+        }
+    }
+
+    private void expire() {
+        table.expire(worker.nanoTime());
+        changed();
+    }
+
+    private void planWrite() {
+        if (!writePlanned) {
+            writePlanned = true;
+            stored = new CompletableFuture<>();
+            worker.after(BATCH, () -> write(false));
+        }
+    }
+
+    /** @param last whether the process is stopping, in which case each lease is saved with only its remaining time */
+    void write(boolean last) {
+        long now = worker.nanoTime();
+        List<LeaseEntry> entries = new ArrayList<>();
+        table.toSave().forEach(lease -> entries.add(last ? lease : lease.withFullTime(now)));
+        table.tombstones()
+                .limit(SAVED_TOMBSTONES)
+                .forEach(ended -> entries.add(LeaseEntry.Ended.at(now, ended.id(), ended.version())));
+        writePlanned = false;
+        var unused =
+                file.write(codec.write(entries, UnaryOperator.identity(), now)).thenAccept(stored::complete);
+    }
+}

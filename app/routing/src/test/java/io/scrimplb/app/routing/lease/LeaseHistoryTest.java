@@ -1,0 +1,238 @@
+package io.scrimplb.app.routing.lease;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.peers.ReplicatedTable;
+import io.scrimplb.app.core.peers.Replication;
+import io.scrimplb.app.core.peers.SimulatedFleet;
+import io.scrimplb.app.core.peers.TableSimulation;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.ClusterMark;
+import io.scrimplb.app.routing.registry.LeasedEndpoint;
+import io.scrimplb.app.routing.registry.TestCluster;
+import io.scrimplb.testing.TestClock;
+import io.scrimplb.testing.TestSize;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Leases on load balancers that lose messages, restart, and have different clocks. */
+class LeaseHistoryTest {
+    private static final Duration LENGTH = Duration.ofSeconds(150);
+    private static final LeasedEndpoint BLOG = LeaseTableTest.application("blog", "10.0.0.7");
+
+    private final List<Balancer> balancers = new ArrayList<>();
+    private SimulatedFleet fleet;
+
+    private void start(Random random, int size, double loss) {
+        fleet = new SimulatedFleet(
+                random.nextLong(),
+                size,
+                process -> balancers.get(fleet.hosts.indexOf(process.host)).open(process));
+        fleet.loss = loss;
+        fleet.network.delayViews((id, view) -> view.run());
+        fleet.network.delay(arrival -> fleet.after(random.nextInt(200), arrival));
+        for (SimulatedFleet.Host host : fleet.hosts) {
+            balancers.add(new Balancer());
+            host.skew = (random.nextInt(1_200) - 600) * 1_000L;
+            host.start();
+        }
+    }
+
+    private void pass(Duration time) {
+        fleet.run(time.toMillis());
+    }
+
+    /** The leases of one host, across restarts. */
+    private final class Balancer implements LeaseTable.Changes {
+        final Set<String> served = new TreeSet<>();
+        int ends;
+        SimulatedFleet.Host host;
+        Worker worker;
+        LeaseTable table;
+        LeaseStorage storage;
+        ReplicatedTable<LeaseEntry> replicated;
+
+        void open(SimulatedFleet.Process process) {
+            served.clear();
+            host = process.host;
+            worker = process.worker();
+            LeaseCodec codec = new LeaseCodec();
+            // A file that seems to be over an hour old is discarded on purpose, so its clock must not jump.
+            var file = new SavedLeases(process.files, new ClusterMark("one", "0000", "0000"), new TestClock());
+            table = new LeaseTable(this, process.roster.clock(), codec::length, TestCluster.HEAP);
+            storage = new LeaseStorage(table, codec, file, address -> address, worker);
+            replicated = new ReplicatedTable<>(storage.definition(), storage, process.peers, process.roster, worker);
+            storage.load();
+            replicated.open();
+        }
+
+        CompletableFuture<Replication> announce(LeasedEndpoint endpoint, Duration length) {
+            Lease lease =
+                    table.renew(endpoint, length, "cron", worker.nanoTime()).orElseThrow();
+            return replicated.put(List.of(lease), Duration.ofMillis(500));
+        }
+
+        void end(String id) {
+            var unused = replicated.put(List.of(table.end(id, worker.nanoTime())), Duration.ofMillis(500));
+        }
+
+        void restart(Duration downtime) {
+            storage.write(true);
+            fleet.run(0);
+            host.kill();
+            fleet.after(downtime.toMillis(), host::start);
+        }
+
+        boolean isRunning() {
+            return host.responds();
+        }
+
+        long digest() {
+            return storage.read().join().get(0).digest();
+        }
+
+        @Override
+        public void leased(LeasedEndpoint endpoint) {
+            served.add(endpoint.id());
+        }
+
+        @Override
+        public void ended(String id, boolean deleted) {
+            served.remove(id);
+            ends++;
+        }
+    }
+
+    @Test
+    void leasesSurviveFaults() {
+        IntFunction<LeasedEndpoint> endpoints = number -> LeaseTableTest.application("app" + number, "10.0.0.7");
+        TableSimulation.of((process, context) -> {
+                    Balancer balancer = new Balancer();
+                    balancer.open(process);
+                    return new TableSimulation.Replica(
+                            number -> {
+                                if (number % 2 == 0) {
+                                    balancer.announce(BLOG, LeaseService.MAX_LENGTH);
+                                } else {
+                                    balancer.end(BLOG.id());
+                                }
+                                return balancer.announce(endpoints.apply(number), LeaseService.MAX_LENGTH);
+                            },
+                            number -> balancer.served.contains(
+                                    endpoints.apply(number).id()),
+                            () -> List.of(balancer.served, balancer.digest()));
+                })
+                .withoutReadiness()
+                .run();
+    }
+
+    @Test
+    void aTombstoneIsForgottenEvenIfAnotherLoadBalancerFetchedItLater() {
+        start(new Random(1), 2, 0);
+        balancers.get(1).restart(Duration.ofHours(1));
+        balancers.get(0).end(BLOG.id());
+
+        pass(LeaseEntry.Ended.LIFETIME.minusMinutes(1));
+        assertThat(balancers)
+                .allSatisfy(balancer -> assertThat(balancer.table.entries()).hasSize(1));
+        pass(Duration.ofMinutes(2));
+        assertThat(balancers)
+                .allSatisfy(balancer -> assertThat(balancer.table.entries()).isEmpty());
+    }
+
+    static IntStream seeds() {
+        return IntStream.range(0, TestSize.of(4, 40));
+    }
+
+    /** One message in ten is lost, and each load balancer is now and then down for up to three minutes. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void anApplicationThatIsAnnouncedEveryMinuteIsServedAllTheTime(int seed) {
+        Random random = new Random(seed);
+        start(random, 2, 0.1);
+        List<String> gaps = new ArrayList<>();
+        balancers.get(0).announce(BLOG, LENGTH);
+        pass(Duration.ofSeconds(60));
+        for (int minute = 1; minute <= 60; minute++) {
+            Balancer asked = balancers.get(random.nextInt(2));
+            Balancer other = balancers.get(asked == balancers.get(0) ? 1 : 0);
+            (asked.isRunning() ? asked : other).announce(BLOG, LENGTH);
+            if (random.nextInt(8) == 0 && asked.isRunning() && other.isRunning()) {
+                asked.restart(Duration.ofSeconds(random.nextInt(180)));
+            }
+            for (int second = 0; second < 60; second += 5) {
+                pass(Duration.ofSeconds(5));
+                for (Balancer one : balancers) {
+                    if (one.isRunning() && !one.served.contains(BLOG.id())) {
+                        gaps.add(one.host.name + " at " + minute + ":" + second);
+                    }
+                }
+            }
+        }
+        assertThat(gaps).as("seed %s", seed).isEmpty();
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void allLoadBalancersAgreeAfterTheLastChangeWhateverWasLost(int seed) {
+        Random random = new Random(seed);
+        start(random, 3, 0.5);
+        for (int step = 0; step < 100; step++) {
+            LeasedEndpoint application =
+                    LeaseTableTest.application("app" + random.nextInt(20), "10.0.0." + random.nextInt(3));
+            Balancer asked = balancers.get(random.nextInt(3));
+            if (random.nextInt(3) == 0) {
+                asked.end(application.id());
+            } else {
+                asked.announce(application, Duration.ofHours(1));
+            }
+            pass(Duration.ofMillis(random.nextInt(2_000)));
+        }
+        pass(Duration.ofMinutes(10));
+
+        Balancer first = balancers.get(0);
+        assertThat(first.served).as("seed %s", seed).isNotEmpty();
+        for (Balancer other : balancers) {
+            assertThat(other.served).as("seed %s", seed).isEqualTo(first.served);
+            assertThat(other.digest()).as("seed %s", seed).isEqualTo(first.digest());
+        }
+    }
+
+    @Test
+    void anApplicationIsOutWithinItsLeaseOnAllLoadBalancers() {
+        start(new Random(1), 2, 0);
+        balancers.get(0).announce(BLOG, Duration.ofSeconds(30));
+
+        pass(Duration.ofSeconds(29));
+        assertThat(balancers).allSatisfy(one -> assertThat(one.served).containsExactly(BLOG.id()));
+
+        pass(Duration.ofMillis(1_300));
+        assertThat(balancers).allSatisfy(one -> assertThat(one.served).isEmpty());
+        pass(Duration.ofMinutes(1));
+        assertThat(balancers).allSatisfy(one -> assertThat(one.ends).isOne());
+    }
+
+    @Test
+    void aLoadBalancerThatWasAwayDoesNotBringBackWhatWasRemoved() {
+        start(new Random(1), 2, 0);
+        balancers.get(0).announce(BLOG, Duration.ofMinutes(10));
+        pass(Duration.ofSeconds(1));
+
+        balancers.get(1).restart(Duration.ofSeconds(30));
+        balancers.get(0).end(BLOG.id());
+        pass(Duration.ofSeconds(32));
+
+        assertThat(balancers).allSatisfy(one -> assertThat(one.served).isEmpty());
+        assertThat(balancers.get(1).isRunning()).isTrue();
+    }
+}
