@@ -6,6 +6,7 @@ import io.scrimplb.proxy.health.Hold;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.upstream.EndpointTrials;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.time.Duration;
@@ -36,7 +37,7 @@ public final class MemberReports {
 
     private final EventLoops loops;
     private final EndpointTrials trials;
-    private final EndpointProbes probes;
+    private final Prober prober;
     private final Supplier<CompiledSpec> current;
     /** The last report of each member, for endpoints that are added later. */
     private final Map<String, MemberReport> reports = new ConcurrentHashMap<>();
@@ -50,9 +51,9 @@ public final class MemberReports {
     /** Endpoints to which {@link #tryStandbys} is connecting. */
     private final Set<EndpointState> tried = ConcurrentHashMap.newKeySet();
 
-    MemberReports(EventLoops loops, Supplier<CompiledSpec> current, EndpointTrials trials, EndpointProbes probes) {
+    MemberReports(EventLoops loops, Supplier<CompiledSpec> current, EndpointTrials trials, Prober prober) {
         this.trials = trials;
-        this.probes = probes;
+        this.prober = prober;
         this.loops = loops;
         this.current = current;
     }
@@ -147,8 +148,8 @@ public final class MemberReports {
                 .filter(endpoint -> !loops.dialer().lacksTunnel(endpoint.address()))
                 .limit(MAX_TRIED)
                 .filter(endpoint -> tried.add(endpoint.state()))
-                .forEach(endpoint -> probes.reach(endpoint.address(), TRY_TIMEOUT, reached -> {
-                    if (reached) {
+                .forEach(endpoint -> prober.probe(endpoint.address(), TRY_TIMEOUT, result -> {
+                    if (result == Prober.Result.LISTENING) {
                         endpoint.state().connected(System.nanoTime());
                     }
                     tried.remove(endpoint.state());

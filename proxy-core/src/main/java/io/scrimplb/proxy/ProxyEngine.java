@@ -28,6 +28,7 @@ import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.MemoryBudget;
+import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.transport.Sweepable;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.proxy.tunnel.Destination;
@@ -52,7 +53,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -74,7 +74,7 @@ public final class ProxyEngine implements ProxyServer {
     private final Listeners listeners;
     private final BannedConnections bannedConnections;
     private final TlsContextFactory tls;
-    private final EndpointProbes probes;
+    private final Prober prober;
     private final BackgroundTrials trials;
     private final HealthChecks checks;
     private final MemberReports members;
@@ -104,8 +104,8 @@ public final class ProxyEngine implements ProxyServer {
                         TlsContextFactory.rotationMillis(),
                         TimeUnit.MILLISECONDS);
         checks = new HealthChecks(loops, false);
-        probes = new EndpointProbes(loops);
-        members = new MemberReports(loops, () -> compiled, context.trials(), probes);
+        prober = new Prober(loops);
+        members = new MemberReports(loops, () -> compiled, context.trials(), prober);
         trials = new BackgroundTrials(loops, context, () -> compiled);
         trials.start();
     }
@@ -384,13 +384,9 @@ public final class ProxyEngine implements ProxyServer {
         loops.dialer().disconnect(endpoints);
     }
 
-    /**
-     * Tests whether an endpoint accepts connections. Has no effect on requests.
-     *
-     * @param answer receives the result on an event loop; must not block
-     */
-    public void reach(InetSocketAddress endpoint, Duration timeout, Consumer<Boolean> answer) {
-        probes.reach(endpoint, timeout, answer);
+    /** Returns the prober that tests whether endpoints accept connections. Its results have no effect on requests. */
+    public Prober prober() {
+        return prober;
     }
 
     /**

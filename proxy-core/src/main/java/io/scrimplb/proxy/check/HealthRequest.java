@@ -23,6 +23,7 @@ import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.Dialer;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.transport.ProxyHeader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -113,15 +114,14 @@ public final class HealthRequest {
     }
 
     private void connectFailed(Throwable cause) {
-        boolean tls = cause instanceof EndpointTlsException;
-        if (!tls && !ConnectFailures.blameEndpoint(cause)) {
-            report(CheckResult.UNKNOWN);
+        Prober.Result failure = Prober.Result.of(cause);
+        if (cause instanceof EndpointTlsException) {
+            report(CheckResult.failed("TLS: " + cause.getMessage()));
+        } else if (failure.blamesEndpoint()) {
+            CheckResult.Kind kind = failure.isSilent() ? CheckResult.Kind.LATE : CheckResult.Kind.REFUSED;
+            report(new CheckResult(kind, ConnectFailures.reason(cause)));
         } else {
-            String reason = tls ? "TLS: " + cause.getMessage() : ConnectFailures.reason(cause);
-            CheckResult.Kind kind = tls
-                    ? CheckResult.Kind.FAILED
-                    : ConnectFailures.isSilent(cause) ? CheckResult.Kind.LATE : CheckResult.Kind.REFUSED;
-            report(new CheckResult(kind, reason));
+            report(CheckResult.UNKNOWN);
         }
         end();
     }

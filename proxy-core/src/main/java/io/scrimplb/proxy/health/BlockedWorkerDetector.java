@@ -1,13 +1,15 @@
 package io.scrimplb.proxy.health;
 
 /**
- * Detects endpoints whose workers are occupied by idle connections. Some servers, such as Python's {@code HTTPServer},
- * accept a new connection only after the previous one has closed. If a new connection has to wait while another is
- * idle, the proxy stops pooling connections to that endpoint for a while. If the endpoint has several workers, the
- * proxy instead closes one idle connection for each connection that it opens. A false alarm only costs some additional
- * connections.
+ * Detects endpoints whose workers are occupied by idle connections. Some servers, such as Python's {@code HTTPServer}, accept a new
+ * connection only after the previous one has closed. The proxy therefore closes an idle connection while a new one is waiting for its first
+ * response. If the response then arrives, the endpoint gets a strike.
  *
- * <p>Thread-safe, without locks. Times are {@link System#nanoTime()}.
+ * <p>A strike proves nothing, because two overlapping slow requests look the same, so the first strike has no effect. Each further strike
+ * turns keep-alive off for a growing number of responses. In between, connections are pooled again, which lets the endpoint show that it
+ * serves several of them. Keep-alive then stays on for good.
+ *
+ * <p>This class is thread-safe and takes no locks; its counts are approximate. Times are {@link System#nanoTime()}.
  */
 public final class BlockedWorkerDetector {
     /** Time after which a new connection without a response counts as waiting. */
@@ -19,19 +21,59 @@ public final class BlockedWorkerDetector {
     /** How long a suspicion lasts. */
     private static final long SUSPICION_NANOS = 600_000_000_000L;
 
-    // Both are 0 for never.
+    // Successive strikes turn keep-alive off for 0, 16, 256 and 4,096 responses.
+    private static final int PENALTY_FACTOR = 16;
+    private static final int MAX_PENALTY = 4096;
+
+    /** What has been done for a new connection that is waiting. */
+    private enum Relief {
+        NONE,
+        /** Another connection became idle, and was kept to see whether the response arrives anyway. */
+        POSTPONED,
+        /** Another connection was closed. */
+        GRANTED
+    }
+
+    // These times are 0 until the event first happens.
     private volatile long waitingNanos;
     private volatile long suspectedNanos;
+    private volatile long newConnectionServedNanos;
+
+    private volatile Relief relief = Relief.NONE;
     private volatile boolean concurrent;
+    private volatile int remainingCloses;
+    private volatile int nextPenalty;
 
     /** A new connection still has no response. */
     public void waiting(long nowNanos) {
         waitingNanos = nowNanos;
     }
 
-    /** A new connection has got its response. */
-    public void served() {
+    /** Records that the response has arrived on a connection that was reported as {@link #waiting}. */
+    public void waitEnded() {
+        if (relief == Relief.GRANTED) {
+            int penalty = nextPenalty;
+            remainingCloses = penalty;
+            nextPenalty = Math.min(MAX_PENALTY, Math.max(1, penalty) * PENALTY_FACTOR);
+        }
+        relief = Relief.NONE;
         waitingNanos = 0;
+    }
+
+    /** Records that the first response on a connection is complete. */
+    public void servedNew(long nowNanos) {
+        newConnectionServedNanos = nowNanos;
+        waitingNanos = 0;
+    }
+
+    /**
+     * Records a complete response on a reused connection. If a new connection was served since the previous response, the endpoint has
+     * several workers. This also covers connections in the pools of different event loops.
+     */
+    public void servedAgain(long previousResponseNanos) {
+        if (!concurrent && previousResponseNanos != 0 && newConnectionServedNanos - previousResponseNanos > 0) {
+            concurrent = true;
+        }
     }
 
     /** The endpoint has answered on two connections that are both open, so it has more than one worker. */
@@ -41,19 +83,46 @@ public final class BlockedWorkerDetector {
         }
     }
 
-    /** A connection is idle. Returns whether a new one may be waiting for its worker. */
-    public boolean recordIdle(long nowNanos) {
-        long reported = waitingNanos;
-        if (reported == 0 || nowNanos - reported >= REPORT_NANOS) {
+    /** Returns whether the caller has to close an idle connection, because a new connection may be waiting for its worker. */
+    public boolean shouldCloseIdle(long nowNanos) {
+        if (!isWaiting(nowNanos)) {
             return false;
         }
         suspectedNanos = nowNanos;
+        relief = Relief.GRANTED;
         return true;
     }
 
-    /** Whether to close a connection after its response. */
-    public boolean wantsClose(long nowNanos) {
-        return !concurrent && (recordIdle(nowNanos) || mayLackWorkers(nowNanos));
+    /**
+     * Returns whether the caller has to close a connection after its response instead of pooling it.
+     *
+     * @param alone whether the endpoint has no other request. Each such response with keep-alive reduces the next penalty, so that occasional
+     *     false strikes do not add up
+     */
+    public boolean shouldCloseAfterResponse(boolean alone, long nowNanos) {
+        if (concurrent) {
+            return false;
+        }
+        int remaining = remainingCloses;
+        if (remaining > 0 && mayLackWorkers(nowNanos)) {
+            remainingCloses = remaining - 1;
+            return true;
+        }
+        if (isWaiting(nowNanos) && relief == Relief.NONE) {
+            relief = Relief.POSTPONED;
+            return false;
+        }
+        int penalty = nextPenalty;
+        if (alone && penalty > 0) {
+            nextPenalty = penalty - 1;
+        }
+        // A busy client may reuse the connection so quickly that no sweep finds it idle.
+        return shouldCloseIdle(nowNanos);
+    }
+
+    private boolean isWaiting(long nowNanos) {
+        long reported = waitingNanos;
+        return reported != 0 && nowNanos - reported < REPORT_NANOS;
     }
 
     /** Whether a new connection has recently waited beside an idle one. */

@@ -1,7 +1,6 @@
 package io.scrimplb.proxy.transport;
 
 import io.netty.channel.ConnectTimeoutException;
-import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -13,22 +12,6 @@ public final class ConnectFailures {
             "is refused, because it is an admin address: correct the application's port, or change admin-address";
 
     private ConnectFailures() {}
-
-    /** Whether the endpoint is the cause, and not a shortage on this machine, such as too many open files. */
-    public static boolean blameEndpoint(Throwable cause) {
-        // The native transport has one exception type for all causes.
-        return !noLocalPort(cause)
-                && (cause instanceof ConnectException
-                        || cause instanceof ConnectTimeoutException
-                        || cause instanceof NoRouteToHostException);
-    }
-
-    /** Whether nothing answered: the host is gone, or the application's backlog is full. */
-    public static boolean isSilent(Throwable cause) {
-        return blameEndpoint(cause)
-                && !(cause instanceof TunnelException)
-                && !String.valueOf(cause.getMessage()).contains("refused");
-    }
 
     /** A short reason without the address. */
     public static String reason(Throwable cause) {

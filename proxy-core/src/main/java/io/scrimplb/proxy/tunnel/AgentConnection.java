@@ -8,11 +8,11 @@ import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.scrimplb.proxy.transport.ByteRelay;
-import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.FailedWrites;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.transport.TunnelException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -202,7 +202,8 @@ final class AgentConnection extends TunnelConnection {
         }
         loops.dialer().connect(loop, new Dial(addresses.get(0), CONNECT, null), new Application(streamId), cause -> {
             // An address that this host lacks, such as ::1, must not hide that another one refused.
-            boolean silent = otherwise != TunnelConnectError.REFUSED && ConnectFailures.isSilent(cause);
+            boolean silent = otherwise != TunnelConnectError.REFUSED
+                    && Prober.Result.of(cause).isSilent();
             connect(
                     streamId,
                     addresses.subList(1, addresses.size()),

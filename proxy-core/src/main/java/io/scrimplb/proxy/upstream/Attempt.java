@@ -11,6 +11,7 @@ import io.scrimplb.proxy.tls.EndpointTlsException;
 import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.HostSilence;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.transport.TunnelException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -53,6 +54,9 @@ public final class Attempt {
     private long begunNanos;
     private int status;
     private int busyConnects;
+
+    /** The detector to which this request was reported as waiting for a worker; null if it was not reported. */
+    private @Nullable BlockedWorkerDetector awaitedWorker;
 
     /** Whether the current attempt may go on for ever, and whether it counts as a stream already. */
     private boolean openEnded;
@@ -297,6 +301,9 @@ public final class Attempt {
         Endpoint endpoint = current;
         if (endpoint != null) {
             status = responseStatus;
+            if (awaitedWorker != null && awaitedWorker == endpoint.state().blockedWorker()) {
+                awaitedWorker.waitEnded();
+            }
 
             endpoint.state().counters().responded(loop.index(), loop.now() - begunNanos, loop.now());
             endpoint.state().responseTime().observe(loop.now() - askedNanos, responseStatus >= 500, loop.now());
@@ -333,11 +340,16 @@ public final class Attempt {
     public void waiting(long askedNanos, boolean complete, boolean reused) {
         long waitedNanos = loop.now() - askedNanos;
         if (current != null && !reused && waitedNanos >= BlockedWorkerDetector.WAIT_NANOS) {
-            current.state().blockedWorker().waiting(loop.now());
+            awaitWorker(current);
         }
         if (current != null && upstream != null && complete) {
             trials.waiting(upstream, current, waitedNanos, loop.now());
         }
+    }
+
+    private void awaitWorker(Endpoint endpoint) {
+        awaitedWorker = endpoint.state().blockedWorker();
+        awaitedWorker.waiting(loop.now());
     }
 
     /** Whether there is a reason to look whether the host of the current endpoint is still there. */
@@ -378,7 +390,7 @@ public final class Attempt {
         if (among == null || waitedNanos < endpoint.state().connectPatience().nanos()) {
             return false;
         }
-        endpoint.state().blockedWorker().waiting(loop.now());
+        awaitWorker(endpoint);
         learn(endpoint, Outcome.CONNECT_TIMEOUT);
         boolean stopped = endpoint.state().health().hasStopped(loop.now());
         if (endpoint == session && !stopped) {
@@ -422,7 +434,7 @@ public final class Attempt {
             // Only its backlog is full. The request tries it again, unless another endpoint is better.
             pick.allow(endpoint);
         }
-        boolean blamed = !busy && (tls || ConnectFailures.blameEndpoint(cause));
+        boolean blamed = !busy && (tls || Prober.Result.of(cause).blamesEndpoint());
         if (blamed) {
             if (endpoint == session) {
                 pick.loseSession();
@@ -520,5 +532,6 @@ public final class Attempt {
         sent.reset();
         session = null;
         busyConnects = 0;
+        awaitedWorker = null;
     }
 }

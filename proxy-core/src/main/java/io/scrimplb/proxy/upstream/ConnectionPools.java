@@ -165,12 +165,14 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
             return false;
         }
         BlockedWorkerDetector worker = endpoint.blockedWorker();
-        if (!connection.reused()) {
-            worker.served();
+        if (connection.reused()) {
+            worker.servedAgain(connection.idleSinceNanos());
+        } else {
+            worker.servedNew(nowNanos);
         }
         if (!pool.isEmpty()) {
             worker.servesSeveral();
-        } else if (unwanted < MAX_UNWANTED && worker.wantsClose(nowNanos)) {
+        } else if (unwanted < MAX_UNWANTED && worker.shouldCloseAfterResponse(endpoint.inFlight() == 0, nowNanos)) {
             unwanted++;
             return false;
         }
@@ -203,7 +205,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
             } else {
                 closeOld(entry.getValue(), nowNanos);
                 if (!entry.getValue().isEmpty()
-                        && entry.getKey().blockedWorker().recordIdle(nowNanos)) {
+                        && entry.getKey().blockedWorker().shouldCloseIdle(nowNanos)) {
                     closeOldest(entry.getValue());
                 }
             }

@@ -123,6 +123,29 @@ class BusyEndpointTest {
         }
     }
 
+    @Test
+    void aSingleWorkerLosesKeepAliveAfterTwoRequestsHaveWaitedForIt() throws IOException {
+        ServerSocket host = proxy.with(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));
+        proxy.start(SpecBuilder.webTo((InetSocketAddress) host.getLocalSocketAddress()));
+        for (int i = 0; i < 3; i++) {
+            proxy.client().send(POST);
+        }
+        await().until(() -> proxy.server().activeExchanges() == 3);
+
+        for (int i = 0; i < 3; i++) {
+            Socket socket = proxy.with(host.accept());
+            WireReader reader = new WireReader(socket.getInputStream());
+            reader.head();
+            socket.getOutputStream().write(DONE.getBytes(StandardCharsets.US_ASCII));
+            if (i == 2) {
+                // No connection is waiting now, so this request would reuse a pooled connection.
+                proxy.awaitNothingInFlight();
+                proxy.client().head("GET / HTTP/1.1", "Host: a.test");
+            }
+            assertThat(reader.head()).isEmpty();
+        }
+    }
+
     /** Serves one connection until the proxy closes it, and only then the next one. */
     private static AutoCloseable serveInTurn(ServerSocket host) {
         ExecutorService worker = Executors.newSingleThreadExecutor();

@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -90,5 +92,32 @@ class PoolTest {
         await().untilAsserted(() -> assertThat(proxy.server().traffic().endpoints())
                 .extracting(counters -> counters.application() + " " + counters.responses())
                 .containsExactlyInAnyOrder("one 2", "two 1"));
+    }
+
+    @Test
+    void twoOverlappingSlowRequestsDoNotTurnKeepAliveOff() throws Exception {
+        Map<String, CompletableFuture<String>> slow =
+                Map.of("/first", new CompletableFuture<>(), "/second", new CompletableFuture<>());
+        HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> exchange.send(
+                200,
+                slow.containsKey(exchange.target())
+                        ? slow.get(exchange.target()).join()
+                        : "quick")));
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        RawClient first = proxy.client().head("GET /first HTTP/1.1", "Host: a.test");
+        RawClient second = proxy.client().head("GET /second HTTP/1.1", "Host: a.test");
+        await().until(() -> endpoint.requests() == 2);
+        slow.get("/first").complete("done");
+        first.response();
+        // The proxy closes the idle connection, in case the second request is waiting for its worker.
+        await().until(() -> endpoint.open() == 1);
+        slow.get("/second").complete("done");
+        second.response();
+
+        for (int i = 0; i < 50; i++) {
+            second.get("a.test", "/");
+        }
+
+        assertThat(endpoint.connections()).isEqualTo(2);
     }
 }

@@ -10,6 +10,7 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.SilentAddress;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.Prober;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -51,7 +52,9 @@ class SilentHostTest {
 
     private boolean accepts(InetSocketAddress endpoint) throws Exception {
         CompletableFuture<Boolean> accepted = new CompletableFuture<>();
-        proxy.server().reach(endpoint, Duration.ofSeconds(2), accepted::complete);
+        proxy.server()
+                .prober()
+                .probe(endpoint, Duration.ofSeconds(2), result -> accepted.complete(result == Prober.Result.LISTENING));
         return accepted.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
@@ -101,13 +104,13 @@ class SilentHostTest {
         proxy.start(SpecBuilder.webTo(address));
         SilentAddress silent = proxy.with(SilentAddress.of(host));
         CompletableFuture<Boolean> earlier = new CompletableFuture<>();
-        proxy.server().reach(address, NEVER, earlier::complete);
+        proxy.server().prober().probe(address, NEVER, result -> earlier.complete(result == Prober.Result.LISTENING));
         // Probes connect in their order, so the first packet of the earlier one is lost by now.
         assertThat(accepts(address)).isFalse();
 
         silent.answerAgain();
         CompletableFuture<Boolean> earlierByThen = new CompletableFuture<>();
-        proxy.server().reach(address, NEVER, passed -> earlierByThen.complete(earlier.getNow(false)));
+        proxy.server().prober().probe(address, NEVER, passed -> earlierByThen.complete(earlier.getNow(false)));
 
         assertThat(earlierByThen.get()).isTrue();
     }

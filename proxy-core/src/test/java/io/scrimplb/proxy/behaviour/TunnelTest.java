@@ -23,6 +23,7 @@ import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.spec.QueueSpec;
+import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.tunnel.TestTunnel;
 import io.scrimplb.proxy.tunnel.TunnelAgent;
 import io.scrimplb.testing.Part;
@@ -227,7 +228,7 @@ final class TunnelTest {
         forgottenBelow.set(old);
 
         CompletableFuture<Boolean> accepted = new CompletableFuture<>();
-        proxy.server().reach(home, PATIENCE, accepted::complete);
+        proxy.server().prober().probe(home, PATIENCE, result -> accepted.complete(result == Prober.Result.LISTENING));
         assertThat(accepted.get()).as("a connect that began in the silence").isTrue();
 
         // The load balancer closes those that are replaced, so no kept connection leads into one.

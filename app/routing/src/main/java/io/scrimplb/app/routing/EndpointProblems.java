@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing;
 
-import io.scrimplb.app.core.process.ConnectProbe;
 import io.scrimplb.app.core.process.PortWatch;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
@@ -12,6 +11,7 @@ import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.health.EjectionReason;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.transport.ConnectFailures;
+import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -96,7 +96,7 @@ public final class EndpointProblems {
             return UNREACHABLE + ", because nothing listens there: " + START;
         }
         return UNREACHABLE
-                + (silence.result() == ConnectProbe.Result.REFUSED
+                + (silence.result() == Prober.Result.REFUSED
                         ? ": start the application there, let it listen on " + host + ", or correct its port"
                         : ", because " + host + " " + silence.result().text()
                                 + ": check that this host runs, and open port " + address.getPort()

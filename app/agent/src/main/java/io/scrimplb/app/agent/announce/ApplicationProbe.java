@@ -4,10 +4,8 @@ import io.scrimplb.app.core.process.SocketTable;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Application;
-import java.io.IOException;
+import io.scrimplb.proxy.transport.Prober;
 import java.net.InetSocketAddress;
-import java.net.PortUnreachableException;
-import java.net.Socket;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -23,12 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects to each offered application where its requests will arrive, and logs a warning if it does not answer. An application sees one
- * connection for each announcement. For a UDP port it asks the kernel instead. Thread-safe.
+ * Connects to each offered application where its requests will arrive, and logs a warning if it does not answer. For a UDP port it asks the kernel instead. Thread-safe.
  */
 final class ApplicationProbe implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ApplicationProbe.class);
-    private static final int CONNECT_MILLIS = 1_000;
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
     /** Between two searches for an application that may start at one of several addresses. */
     private static final Duration REPEAT = Duration.ofSeconds(1);
@@ -121,21 +118,20 @@ final class ApplicationProbe implements AutoCloseable {
         }
         String reason = null;
         for (InetSocketAddress address : tried) {
-            try {
-                reach(application, address);
+            Prober.Result result = probe(application, address);
+            if (result == Prober.Result.LISTENING) {
                 reported.remove(place(application));
                 places.put(application, address);
                 return true;
-            } catch (IOException e) {
-                reason = reason == null ? e.getMessage() : reason;
             }
+            reason = reason == null ? result.text() : reason;
         }
         if (reported.add(place(application))) {
             log.warn(
                     "application {} does not answer at {} ({}): {}",
                     application.name(),
                     tried.stream().map(AddressText::of).collect(Collectors.joining(" or ")),
-                    reason,
+                    application.protocol().usesTcp() ? "the port " + reason : "no program has this UDP port",
                     tried.size() == 1 && !tried.get(0).getAddress().isLoopbackAddress()
                             ? "start it, let it listen on that address, or set advertise-address"
                             : "start it, or correct its port");
@@ -144,14 +140,12 @@ final class ApplicationProbe implements AutoCloseable {
         return tried.size() == 1;
     }
 
-    private static void reach(Application application, InetSocketAddress address) throws IOException {
+    private static Prober.Result probe(Application application, InetSocketAddress address) {
         if (application.protocol().usesTcp()) {
-            try (Socket socket = new Socket()) {
-                socket.connect(address, CONNECT_MILLIS);
-            }
-        } else if (SocketTable.isUdpPortClosed(address)) {
-            throw new PortUnreachableException("no program has this UDP port");
+            return Objects.requireNonNull(
+                    Prober.probeAll(List.of(address), CONNECT_TIMEOUT).get(address));
         }
+        return SocketTable.isUdpPortClosed(address) ? Prober.Result.REFUSED : Prober.Result.LISTENING;
     }
 
     @Override

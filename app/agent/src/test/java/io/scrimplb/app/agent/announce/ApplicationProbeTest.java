@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -43,25 +44,31 @@ final class ApplicationProbeTest {
     }
 
     @Test
-    void anApplicationThatStartsLaterIsFoundWhereItListensAndSeesOneConnection() throws IOException {
+    void anApplicationThatStartsLaterIsFoundWhereItListensAndThenLeftAlone() throws IOException {
         int port = RefusingAddress.portForLater();
         Application blog = reachedAt(port, "blog");
+        AtomicInteger lookups = new AtomicInteger();
         InetSocketAddress loopback = new InetSocketAddress("127.0.0.1", port);
         Map<Application, InetSocketAddress> located = new HashMap<>();
         ManualWorker worker = new ManualWorker();
         try (ApplicationProbe probe = new ApplicationProbe(
-                        asked -> List.of(new InetSocketAddress("127.0.0.5", port), loopback), located::putAll, worker);
+                        asked -> {
+                            lookups.incrementAndGet();
+                            return List.of(new InetSocketAddress("127.0.0.5", port), loopback);
+                        },
+                        located::putAll,
+                        worker);
                 ServerSocketChannel application = ServerSocketChannel.open()) {
             probe.check(List.of(blog), false);
             worker.runDue();
             application.bind(loopback);
 
-            worker.advance(Duration.ofMinutes(1));
+            worker.advance(Duration.ofSeconds(1));
 
             assertThat(located).containsExactly(Map.entry(blog, loopback));
-            application.accept().close();
-            application.configureBlocking(false);
-            assertThat(application.accept()).isNull();
+            lookups.set(0);
+            worker.advance(Duration.ofMinutes(1));
+            assertThat(lookups).hasValue(0);
         }
     }
 }

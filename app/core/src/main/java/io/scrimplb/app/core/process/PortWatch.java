@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.process;
 
+import io.scrimplb.proxy.transport.Prober;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
@@ -19,7 +20,7 @@ import java.util.function.Function;
 
 /**
  * Finds out whether programs listen, without a connection that they would see. For this machine it reads the {@link SocketTable}. For other
- * hosts, and for a port that the table lacks, it uses the {@link ConnectProbe}. For a UDP port only the table counts, so one of
+ * hosts, and for a port that the table lacks, it uses the {@link Prober}. For a UDP port only the table counts, so one of
  * another host is never silent. Thread-safe.
  *
  * @param <T> names a program
@@ -51,7 +52,7 @@ public final class PortWatch<T> {
      *
      * @param instead another address of this machine at which its port is open
      */
-    public record Silence(ConnectProbe.Result result, Optional<InetAddress> instead) {}
+    public record Silence(Prober.Result result, Optional<InetAddress> instead) {}
 
     /**
      * Where a program has to listen.
@@ -147,7 +148,7 @@ public final class PortWatch<T> {
             if (!counts.isEmpty()
                     && counts.equals(target.counts)
                     && nowNanos - target.listedNanos < UNCHANGED.toNanos()) {
-                found(program, target, ConnectProbe.Result.OPEN, nowNanos);
+                found(program, target, Prober.Result.LISTENING, nowNanos);
                 continue;
             }
             target.counts = "";
@@ -155,9 +156,9 @@ public final class PortWatch<T> {
                 // A UDP socket can stop listening without a change of the numbers.
                 target.counts = target.udp ? "" : counts;
                 target.listedNanos = nowNanos;
-                found(program, target, ConnectProbe.Result.OPEN, nowNanos);
+                found(program, target, Prober.Result.LISTENING, nowNanos);
             } else if (target.udp) {
-                found(program, target, ConnectProbe.Result.REFUSED, nowNanos);
+                found(program, target, Prober.Result.REFUSED, nowNanos);
             } else {
                 open.add(Map.entry(program, target));
             }
@@ -205,21 +206,21 @@ public final class PortWatch<T> {
     }
 
     private void probe(List<Map.Entry<T, Target>> open, long nowNanos) {
-        Map<InetSocketAddress, ConnectProbe.Result> results = ConnectProbe.connect(
+        Map<InetSocketAddress, Prober.Result> results = Prober.probeAll(
                 open.stream().flatMap(one -> one.getValue().addresses.stream()).toList(), CONNECT);
         for (Map.Entry<T, Target> one : open) {
-            List<ConnectProbe.Result> own = one.getValue().addresses.stream()
-                    .map(address -> results.getOrDefault(address, ConnectProbe.Result.SILENT))
+            List<Prober.Result> own = one.getValue().addresses.stream()
+                    .map(address -> results.getOrDefault(address, Prober.Result.TIMED_OUT))
                     .toList();
             found(one.getKey(), one.getValue(), Collections.min(own), nowNanos);
         }
     }
 
-    private synchronized void found(T program, Target target, ConnectProbe.Result result, long nowNanos) {
+    private synchronized void found(T program, Target target, Prober.Result result, long nowNanos) {
         if (!target.equals(targets.get(program))) {
             return;
         }
-        if (result == ConnectProbe.Result.OPEN) {
+        if (result == Prober.Result.LISTENING) {
             silent.remove(program);
             target.misses = 0;
             target.done = once;

@@ -1,7 +1,5 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.core.process.ConnectProbe;
-import io.scrimplb.app.core.process.ConnectProbe.Result;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
 import io.scrimplb.app.routing.status.ProblemEntry;
@@ -11,6 +9,8 @@ import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.proxy.transport.Prober;
+import io.scrimplb.proxy.transport.Prober.Result;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -96,19 +96,19 @@ public final class BackendChecks {
                         .add(application.name());
             }
         }
-        Map<InetSocketAddress, Result> results = ConnectProbe.connect(
-                names.keySet().stream().flatMap(List::stream).toList(), CONNECT);
+        Map<InetSocketAddress, Result> results =
+                Prober.probeAll(names.keySet().stream().flatMap(List::stream).toList(), CONNECT);
 
         String where = announced.tunnel() == TunnelMode.OFF ? "on that address and not only on 127.0.0.1" : "there";
         List<String> answering = new ArrayList<>();
         names.forEach((addresses, there) -> {
-            if (addresses.stream().anyMatch(address -> results.get(address) == Result.OPEN)) {
+            if (addresses.stream().anyMatch(address -> results.get(address) == Result.LISTENING)) {
                 answering.addAll(there);
             } else {
                 findings.add(Diagnosis.fault(
                         EndpointCheck.NAME,
                         String.join(", ", there) + " "
-                                + results.getOrDefault(addresses.get(0), Result.SILENT)
+                                + results.getOrDefault(addresses.get(0), Result.TIMED_OUT)
                                         .text() + " at "
                                 + addresses.stream().map(AddressText::of).collect(Collectors.joining(" and "))
                                 + (addresses.size() > 1

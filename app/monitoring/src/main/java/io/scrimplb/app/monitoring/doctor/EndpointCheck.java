@@ -1,12 +1,12 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.core.process.ConnectProbe;
-import io.scrimplb.app.core.process.ConnectProbe.Result;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.telemetry.EndpointFact;
+import io.scrimplb.proxy.transport.Prober;
+import io.scrimplb.proxy.transport.Prober.Result;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.address.HostAddresses;
 import java.net.InetAddress;
@@ -31,7 +31,7 @@ final class EndpointCheck {
      * Endpoints that are tried. If all of them are silent, that takes 6 s, less than {@link Doctor#LIMIT}. A fleet with
      * more has its health checks for the others.
      */
-    private static final int MAX_ENDPOINTS = 4 * ConnectProbe.PARALLEL;
+    private static final int MAX_ENDPOINTS = 4 * Prober.PARALLEL;
     /** Enough for a lost packet, which is sent again after 1 s. */
     private static final Duration CONNECT = Duration.ofMillis(1_500);
 
@@ -75,7 +75,7 @@ final class EndpointCheck {
         for (ApplicationStatus application : applications) {
             for (EndpointStatus endpoint : application.endpoints()) {
                 if (endpoint.address().equals(EndpointStatus.RESPONDS) || endpoint.isHeld()) {
-                    results.put(endpoint.address(), Result.OPEN);
+                    results.put(endpoint.address(), Result.LISTENING);
                     continue;
                 }
                 InetSocketAddress address = address(endpoint.address());
@@ -84,17 +84,17 @@ final class EndpointCheck {
                     continue;
                 }
                 if (isWanted(endpoint) && TunnelAddress.is(address.getAddress())) {
-                    results.put(endpoint.address(), Result.OPEN);
+                    results.put(endpoint.address(), Result.LISTENING);
                 } else if (isWanted(endpoint) && tried.size() < MAX_ENDPOINTS) {
                     tried.put(address, endpoint.address());
                 }
             }
         }
-        ConnectProbe.connect(tried.keySet(), CONNECT)
+        Prober.probeAll(tried.keySet(), CONNECT)
                 .forEach((address, result) -> results.put(tried.getOrDefault(address, ""), result));
         List<Diagnosis> findings = new ArrayList<>();
         applications.forEach(application -> evaluate(application, results, reported, findings));
-        long healthy = count(applications, results, EnumSet.of(Result.OPEN));
+        long healthy = count(applications, results, EnumSet.of(Result.LISTENING));
         if (healthy > 0) {
             // Without those that are out of service on purpose.
             long all = count(applications, results, EnumSet.allOf(Result.class))
@@ -149,7 +149,7 @@ final class EndpointCheck {
         }
         for (EndpointStatus endpoint : application.endpoints()) {
             Result result = result(endpoint, results);
-            if (result != null && result != Result.OPEN && isWanted(endpoint)) {
+            if (result != null && result != Result.LISTENING && isWanted(endpoint)) {
                 to.add(Diagnosis.fault(
                         NAME,
                         name + " " + result.text() + " at " + endpoint.label() + ": " + remedy(endpoint, result)));

@@ -1,9 +1,9 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.core.process.ConnectProbe.Result;
 import io.scrimplb.app.monitoring.doctor.PeerProbe.PeerResult;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
+import io.scrimplb.proxy.transport.Prober.Result;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +49,7 @@ record Http3Check(SortedMap<Integer, Long> ports) {
                 other.observation()
                         .map(seen -> seen.ports().get(PeerProbe.quic(port)))
                         .ifPresent(result -> findings.add(
-                                result == Result.OPEN
+                                result == Result.LISTENING
                                         ? Diagnosis.ok(PORTS, name + " is open, and " + other.name() + " reaches it")
                                         : Diagnosis.warning(
                                                 PORTS,

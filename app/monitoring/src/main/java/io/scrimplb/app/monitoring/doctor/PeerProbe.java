@@ -6,11 +6,11 @@ import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Question;
-import io.scrimplb.app.core.process.ConnectProbe;
-import io.scrimplb.app.core.process.ConnectProbe.Result;
 import io.scrimplb.app.core.process.Version;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.membership.Member;
+import io.scrimplb.proxy.transport.Prober;
+import io.scrimplb.proxy.transport.Prober.Result;
 import io.scrimplb.seed.io.JsonBinding;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -147,7 +147,7 @@ public final class PeerProbe implements Feature {
         // At the same time, because a firewall makes each of the two wait for its whole limit.
         var byQuic = Worker.callOnce("check-quic", () -> QuicProbe.ask(byTcp.getOrDefault(false, List.of()), CONNECT));
         SortedMap<Integer, Result> results = new TreeMap<>();
-        ConnectProbe.connect(wanted, CONNECT).forEach((address, result) -> results.put(address.getPort(), result));
+        Prober.probeAll(wanted, CONNECT).forEach((address, result) -> results.put(address.getPort(), result));
         try {
             byQuic.get().forEach((address, result) -> results.put(quic(address.getPort()), result));
         } catch (ExecutionException tooManyOpenFiles) {

@@ -1,10 +1,10 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.core.process.ConnectProbe.Result;
 import io.scrimplb.app.monitoring.doctor.PeerProbe.Observation;
 import io.scrimplb.app.monitoring.doctor.PeerProbe.PeerResult;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ListenPort;
+import io.scrimplb.proxy.transport.Prober.Result;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -81,7 +81,7 @@ record PortCheck(PeerProbe others, String version) {
             String other, Map<Integer, Result> results, TreeSet<Integer> asked, int clusterPort, List<Diagnosis> to) {
         Map<Result, TreeSet<Integer>> closed = new EnumMap<>(Result.class);
         results.forEach((port, result) -> {
-            if (result != Result.OPEN && asked.contains(port)) {
+            if (result != Result.LISTENING && asked.contains(port)) {
                 closed.computeIfAbsent(result, key -> new TreeSet<>()).add(port);
             }
         });
@@ -94,7 +94,7 @@ record PortCheck(PeerProbe others, String version) {
                 other + " cannot reach " + (ports.size() == 1 ? "port " : "ports ") + list(ports)
                         + (ports.contains(clusterPort) ? " (" + clusterPort + " is the cluster's)" : "")
                         + " of this machine, although " + (ports.size() == 1 ? "it is" : "they are") + " open here: "
-                        + (result == Result.SILENT ? "nothing answers. " : "the connection is rejected. ")
+                        + (result == Result.TIMED_OUT ? "nothing answers. " : "the connection is rejected. ")
                         + "Allow TCP to " + (ports.size() == 1 ? "this port" : "these ports")
                         + " in the firewall of this machine and of its network")));
     }

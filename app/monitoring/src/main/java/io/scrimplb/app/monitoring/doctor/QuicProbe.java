@@ -1,6 +1,6 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.core.process.ConnectProbe.Result;
+import io.scrimplb.proxy.transport.Prober.Result;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.PortUnreachableException;
@@ -44,23 +44,23 @@ final class QuicProbe {
         long end = System.nanoTime() + limit.toNanos();
         try (Selector selector = Selector.open()) {
             for (InetSocketAddress address : addresses) {
-                results.put(address, Result.SILENT);
+                results.put(address, Result.TIMED_OUT);
                 DatagramChannel channel = DatagramChannel.open();
                 channels.add(channel);
                 channel.configureBlocking(false).register(selector, SelectionKey.OP_READ, address);
             }
-            while (results.containsValue(Result.SILENT)
+            while (results.containsValue(Result.TIMED_OUT)
                     && end - System.nanoTime() > 0
                     && !Thread.currentThread().isInterrupted()) {
                 for (SelectionKey key : selector.keys()) {
                     InetSocketAddress address = (InetSocketAddress) key.attachment();
-                    if (results.get(address) == Result.SILENT) {
+                    if (results.get(address) == Result.TIMED_OUT) {
                         results.put(address, step((DatagramChannel) key.channel(), address));
                     } else {
                         key.interestOps(0);
                     }
                 }
-                if (results.containsValue(Result.SILENT)) {
+                if (results.containsValue(Result.TIMED_OUT)) {
                     selector.select(key -> {}, REPEAT_MILLIS);
                 }
             }
@@ -81,14 +81,14 @@ final class QuicProbe {
             ByteBuffer packet = ByteBuffer.allocate(PACKET_BYTES);
             if (channel.read(packet) > 0) {
                 // Version Negotiation has a long header and the version 0.
-                return packet.get(0) < 0 && packet.getInt(1) == 0 ? Result.OPEN : Result.REFUSED;
+                return packet.get(0) < 0 && packet.getInt(1) == 0 ? Result.LISTENING : Result.REFUSED;
             }
             packet.put(LONG_HEADER).putInt(UNKNOWN_VERSION);
             // The connection ids of the destination and of the source.
             packet.put((byte) Long.BYTES).putLong(ThreadLocalRandom.current().nextLong());
             packet.put((byte) Long.BYTES).putLong(ThreadLocalRandom.current().nextLong());
             channel.write(packet.clear());
-            return Result.SILENT;
+            return Result.TIMED_OUT;
         } catch (PortUnreachableException e) {
             return Result.REFUSED;
         } catch (IOException e) {

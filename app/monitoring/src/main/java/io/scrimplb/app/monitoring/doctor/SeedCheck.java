@@ -1,7 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.core.process.ConnectProbe;
-import io.scrimplb.app.core.process.ConnectProbe.Result;
+import io.scrimplb.proxy.transport.Prober;
+import io.scrimplb.proxy.transport.Prober.Result;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedException;
 import io.scrimplb.seed.SeedProvider;
@@ -88,9 +88,9 @@ public record SeedCheck(
         Map<InetSocketAddress, Seed> bySocket = new LinkedHashMap<>();
         seeds.forEach(seed -> bySocket.put(new InetSocketAddress(seed.address(), seed.port()), seed));
         List<String> silent = new ArrayList<>();
-        ConnectProbe.connect(bySocket.keySet(), CONNECT).forEach((address, result) -> {
+        Prober.probeAll(bySocket.keySet(), CONNECT).forEach((address, result) -> {
             Seed seed = bySocket.get(address);
-            if (result != Result.OPEN && seed != null) {
+            if (result != Result.LISTENING && seed != null) {
                 silent.add(seed.hostPort());
             }
         });

@@ -77,7 +77,7 @@ record ProxyUpdater(
 
     @Override
     public void check(InetSocketAddress endpoint, Consumer<Boolean> answer) {
-        proxy.reach(endpoint, CHECK_TIMEOUT, answer);
+        proxy.prober().probe(endpoint, CHECK_TIMEOUT, result -> answer.accept(!result.blamesEndpoint()));
     }
 
     @Override

@@ -19,6 +19,7 @@ import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.UnhealthyEndpoint;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.health.EjectionReason;
+import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.tunnel.TunnelHub;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -215,7 +216,11 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
 
     private CompletableFuture<Answer> probe(InetSocketAddress endpoint, Answer ifReached) {
         CompletableFuture<Answer> answer = new CompletableFuture<>();
-        proxy.reach(endpoint, CONNECT, reached -> answer.complete(reached ? ifReached : Answer.NONE));
+        proxy.prober()
+                .probe(
+                        endpoint,
+                        CONNECT,
+                        result -> answer.complete(result == Prober.Result.LISTENING ? ifReached : Answer.NONE));
         return answer;
     }
 

@@ -4,6 +4,7 @@ import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -39,7 +40,7 @@ final class PortWatchTest {
     @Test
     void aProgramOfThisMachineIsMissedAndFoundAgainWithoutAConnection() throws IOException {
         assertThat(look()).as("one miss may be a restart").isNull();
-        assertThat(look().result()).isEqualTo(ConnectProbe.Result.REFUSED);
+        assertThat(look().result()).isEqualTo(Prober.Result.REFUSED);
 
         try (ServerSocketChannel server = listen(address)) {
             assertThat(look()).isNull();
@@ -57,7 +58,7 @@ final class PortWatchTest {
                 look();
             }
 
-            assertThat(look().result()).isEqualTo(ConnectProbe.Result.REFUSED);
+            assertThat(look().result()).isEqualTo(Prober.Result.REFUSED);
         }
     }
 
@@ -101,7 +102,7 @@ final class PortWatchTest {
         try (ServerSocketChannel server = listen(address)) {
             int seen = 0;
             for (int i = 0; i < 40; i++) {
-                assertThat(ConnectProbe.connect(List.of(address), PATIENCE)).containsValue(ConnectProbe.Result.OPEN);
+                assertThat(Prober.probeAll(List.of(address), PATIENCE)).containsValue(Prober.Result.LISTENING);
                 try (SocketChannel accepted = server.accept()) {
                     seen += accepted == null ? 0 : 1;
                 }

@@ -24,13 +24,12 @@ import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.scrimplb.app.model.schema.QuotedText;
-import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.EventLoops;
+import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -182,7 +181,7 @@ public final class EngineClient implements AutoCloseable {
                 .connect(address);
         var unused = connecting.addListener(done -> {
             if (!done.isSuccess()) {
-                boolean refused = done.cause() instanceof ConnectException && !ConnectFailures.isSilent(done.cause());
+                boolean refused = Prober.Result.of(done.cause()) == Prober.Result.REFUSED;
                 answer.complete(refused ? Answer.REFUSED : Answer.UNREACHABLE);
             }
         });

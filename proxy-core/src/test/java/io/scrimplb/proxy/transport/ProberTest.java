@@ -1,13 +1,16 @@
-package io.scrimplb.app.core.process;
+package io.scrimplb.proxy.transport;
 
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.ConnectProbe.Result;
+import io.netty.channel.ConnectTimeoutException;
+import io.scrimplb.proxy.transport.Prober.Result;
 import io.scrimplb.testing.RefusingAddress;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.SocketException;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-class ConnectProbeTest {
+class ProberTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
     @Test
@@ -26,11 +29,11 @@ class ConnectProbeTest {
             InetSocketAddress open = new InetSocketAddress(LOOPBACK, server.getLocalPort());
             InetSocketAddress unknown = InetSocketAddress.createUnresolved("nowhere.invalid", 80);
 
-            Map<InetSocketAddress, Result> results = ConnectProbe.connect(List.of(open, closed, unknown), PATIENCE);
+            Map<InetSocketAddress, Result> results = Prober.probeAll(List.of(open, closed, unknown), PATIENCE);
 
             assertThat(results)
                     .containsExactly(
-                            Map.entry(open, Result.OPEN),
+                            Map.entry(open, Result.LISTENING),
                             Map.entry(closed, Result.REFUSED),
                             Map.entry(unknown, Result.UNREACHABLE));
         }
@@ -48,12 +51,26 @@ class ConnectProbeTest {
                 waiting.add(one);
             }
             Thread.currentThread().interrupt();
-            Map<InetSocketAddress, Result> results = ConnectProbe.connect(List.of(silent), Duration.ofHours(1));
+            Map<InetSocketAddress, Result> results = Prober.probeAll(List.of(silent), Duration.ofHours(1));
             assertThat(Thread.interrupted()).isTrue();
-            assertThat(results).containsEntry(silent, Result.SILENT);
+            assertThat(results).containsEntry(silent, Result.TIMED_OUT);
             for (SocketChannel one : waiting) {
                 one.close();
             }
         }
+    }
+
+    @Test
+    void aShortageOnThisMachineSaysNothingAboutTheEndpoint() {
+        assertThat(Result.of(new SocketException("Too many open files"))).isEqualTo(Result.LOCAL_FAILURE);
+        assertThat(Result.of(new ConnectException("Cannot assign requested address")))
+                .isEqualTo(Result.LOCAL_FAILURE);
+    }
+
+    @Test
+    void failuresBehindATunnelAreClassifiedLikeThoseOfASocket() {
+        assertThat(Result.of(TunnelException.full())).isEqualTo(Result.REFUSED);
+        assertThat(Result.of(new ConnectTimeoutException("no answer behind the tunnel")))
+                .isEqualTo(Result.TIMED_OUT);
     }
 }

@@ -1,0 +1,232 @@
+package io.scrimplb.proxy.transport;
+
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ConnectTimeoutException;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
+import java.net.StandardSocketOptions;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
+import java.nio.channels.UnresolvedAddressException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import jdk.net.ExtendedSocketOptions;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out whether a program is listening at a TCP address. Callers decide when to probe and what a result means to them.
+ *
+ * <p>{@link #probe} takes the same path as a request of a running proxy, which may lead through a tunnel. {@link #probeAll} blocks and needs
+ * no event loop, so commands and backends can use it too. This class is thread-safe.
+ */
+public final class Prober {
+    /** Attempts at a time. */
+    public static final int PARALLEL = 256;
+
+    /** The result of an attempt to connect, ordered from the most to the least conclusive. */
+    public enum Result {
+        LISTENING("answers"),
+        REFUSED("refuses connections"),
+        /** Nothing came back. The usual causes are a firewall, a machine that is off, and a full backlog. */
+        TIMED_OUT("does not answer"),
+        /** This machine has no route, or a router in between said so. */
+        UNREACHABLE("cannot be reached"),
+        /** This machine could not make the attempt, for example because it has too many open files. */
+        LOCAL_FAILURE("cannot be reached");
+
+        private final String text;
+
+        Result(String text) {
+            this.text = text;
+        }
+
+        /** Classifies the failure of any attempt to connect, whether it was made for a probe, a health check or a request. */
+        public static Result of(Throwable failure) {
+            if (failure instanceof NoRouteToHostException) {
+                return UNREACHABLE;
+            }
+            if (!(failure instanceof ConnectException) || ConnectFailures.noLocalPort(failure)) {
+                return LOCAL_FAILURE;
+            }
+            // The native transport has one exception type for all causes.
+            String message = String.valueOf(failure.getMessage());
+            if (message.contains("refused") || failure instanceof TunnelException) {
+                return REFUSED;
+            }
+            return message.contains("timed out") || failure instanceof ConnectTimeoutException
+                    ? TIMED_OUT
+                    : UNREACHABLE;
+        }
+
+        /** Returns whether the attempt failed because of the endpoint or the network that leads to it. */
+        public boolean blamesEndpoint() {
+            return this == REFUSED || isSilent();
+        }
+
+        /** Returns whether the attempt was made, but the endpoint's host did not respond. */
+        public boolean isSilent() {
+            return this == TIMED_OUT || this == UNREACHABLE;
+        }
+
+        /** Follows the name of an address in a sentence. */
+        public String text() {
+            return text;
+        }
+    }
+
+    private final Dialer dialer;
+    private final Loop loop;
+
+    /** The callers that are waiting for a result. Accessed only on {@link #loop}. */
+    private final Map<InetSocketAddress, List<Consumer<Result>>> pending = new HashMap<>();
+
+    public Prober(EventLoops loops) {
+        this.dialer = loops.dialer();
+        this.loop = loops.loops().get(0);
+    }
+
+    /**
+     * Connects to an endpoint in the background and closes the connection immediately. A successful connection answers all pending probes of
+     * the endpoint, because a probe that began during an outage could otherwise still fail after the host has returned.
+     *
+     * @param answer receives the result on an event loop, so it must not block. It is not called if the proxy has been closed
+     */
+    public void probe(InetSocketAddress endpoint, Duration timeout, Consumer<Result> answer) {
+        try {
+            loop.executor().execute(() -> dial(endpoint, timeout, answer));
+        } catch (RejectedExecutionException proxyClosed) {
+            // The result is no longer needed.
+        }
+    }
+
+    private void dial(InetSocketAddress endpoint, Duration timeout, Consumer<Result> answer) {
+        List<Consumer<Result>> callers = pending.computeIfAbsent(endpoint, address -> new ArrayList<>());
+        callers.add(answer);
+        ChannelHandler closing = new ChannelInboundHandlerAdapter() {
+            @Override
+            public void channelActive(ChannelHandlerContext ctx) {
+                ctx.close();
+                List<Consumer<Result>> answered = pending.remove(endpoint);
+                while (answered != null && !answered.isEmpty()) {
+                    answered.remove(0).accept(Result.LISTENING);
+                }
+            }
+        };
+        dialer.connect(loop, new Dial(endpoint, timeout, null), closing, failure -> {
+            if (callers.remove(answer)) {
+                if (callers.isEmpty()) {
+                    pending.remove(endpoint);
+                }
+                answer.accept(Result.of(failure));
+            }
+        });
+    }
+
+    /**
+     * Connects to all addresses. Blocks for the time limit of one connection at most, or for several times that if
+     * there are more than {@value #PARALLEL} silent addresses. Ends at once if the thread is interrupted; the rest then
+     * counts as timed out.
+     *
+     * <p>On Linux, each connection is reset before its handshake is complete, so the listening program never sees it. The program logs
+     * nothing, and a database counts no aborted connection.
+     *
+     * @param limit for each connection. After a lost packet the system tries again after 1 s, so take more than that
+     * @return a result for each address, in the order of the addresses
+     */
+    public static Map<InetSocketAddress, Result> probeAll(Collection<InetSocketAddress> addresses, Duration limit) {
+        Map<InetSocketAddress, Result> results = new LinkedHashMap<>();
+        Deque<InetSocketAddress> waiting = new ArrayDeque<>(new LinkedHashSet<>(addresses));
+        waiting.forEach(address -> results.put(address, Result.TIMED_OUT));
+        try (Selector selector = Selector.open()) {
+            while (!waiting.isEmpty() && !Thread.currentThread().isInterrupted()) {
+                for (int i = 0; i < PARALLEL && !waiting.isEmpty(); i++) {
+                    start(waiting.remove(), selector, results);
+                }
+                await(selector, limit, results);
+            }
+        } catch (IOException noSelector) {
+            // Too many open files. The check of limits reports that.
+            waiting.forEach(address -> results.put(address, Result.LOCAL_FAILURE));
+        }
+        return results;
+    }
+
+    private static void start(InetSocketAddress address, Selector selector, Map<InetSocketAddress, Result> results) {
+        SocketChannel channel = null;
+        try {
+            channel = SocketChannel.open();
+            channel.configureBlocking(false);
+            if (channel.supportedOptions().contains(ExtendedSocketOptions.TCP_QUICKACK)) {
+                // The kernel then holds the last packet of the handshake back for 200 ms, and closing sends a reset
+                // instead.
+                channel.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
+                channel.setOption(StandardSocketOptions.SO_LINGER, 0);
+            }
+            if (channel.connect(address)) {
+                results.put(address, Result.LISTENING);
+                channel.close();
+            } else {
+                channel.register(selector, SelectionKey.OP_CONNECT, address);
+            }
+        } catch (IOException | UnresolvedAddressException e) {
+            results.put(address, address.isUnresolved() ? Result.UNREACHABLE : Result.of(e));
+            close(channel);
+        }
+    }
+
+    private static void await(Selector selector, Duration limit, Map<InetSocketAddress, Result> results)
+            throws IOException {
+        long end = System.nanoTime() + limit.toNanos();
+        // A key stays in the selector for a while after its connection was closed, so this counts them itself.
+        int open = selector.keys().size();
+        // An interrupted thread does not wait in select.
+        for (long left = limit.toMillis();
+                left > 0 && open > 0 && !Thread.currentThread().isInterrupted();
+                left = (end - System.nanoTime()) / 1_000_000) {
+            selector.select(left);
+            for (SelectionKey key : selector.selectedKeys()) {
+                results.put((InetSocketAddress) key.attachment(), finish((SocketChannel) key.channel()));
+                key.channel().close();
+                open--;
+            }
+            selector.selectedKeys().clear();
+        }
+        for (SelectionKey key : selector.keys()) {
+            key.channel().close();
+        }
+        selector.selectNow();
+    }
+
+    private static Result finish(SocketChannel channel) {
+        try {
+            return channel.finishConnect() ? Result.LISTENING : Result.TIMED_OUT;
+        } catch (IOException e) {
+            return Result.of(e);
+        }
+    }
+
+    private static void close(@Nullable SocketChannel channel) {
+        if (channel != null) {
+            try {
+                channel.close();
+            } catch (IOException ignored) {
+                // It was never connected.
+            }
+        }
+    }
+}
