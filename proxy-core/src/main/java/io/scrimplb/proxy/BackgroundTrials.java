@@ -13,6 +13,7 @@ import io.scrimplb.proxy.health.OutlierDetector;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.StatusRange;
+import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.FailFastLoops;
 import io.scrimplb.proxy.transport.Loop;
@@ -108,7 +109,7 @@ final class BackgroundTrials implements VersionProbes {
             turns.scan();
             trials.forEachEjected((upstream, endpoint) -> {
                 EjectionState ejection = endpoint.state().health().ejection();
-                boolean wanted = !endpoint.state().health().disabled()
+                boolean wanted = !endpoint.state().health().has(EndpointFact.DISABLED)
                         && !endpoint.state().health().isHeld();
                 if (wanted
                         && turns.isTurn()
@@ -141,11 +142,7 @@ final class BackgroundTrials implements VersionProbes {
         Upstream upstream = context.snapshot().upstreams().getOrDefault(before.name(), before);
         EndpointState state = endpoint.state();
         EndpointHealth health = state.health();
-        if (!health.stall().isStalled()
-                || health.ejection().isEjected()
-                || health.outOfService()
-                || health.isHeld()
-                || state.retired()) {
+        if (!health.stall().isStalled() || health.ejection().isEjected() || health.isExcluded() || state.retired()) {
             watch(upstream, endpoint);
             return;
         }
@@ -178,7 +175,8 @@ final class BackgroundTrials implements VersionProbes {
             Upstream upstream = context.snapshot().upstreams().get(application);
             if (upstream != null) {
                 upstream.admitted().stream()
-                        .filter(one -> !one.state().health().isDown(loop.tick()))
+                        .filter(one ->
+                                !one.state().health().liveness(loop.tick()).isDown())
                         .forEach(one -> probe(upstream, one, answered));
             }
         });

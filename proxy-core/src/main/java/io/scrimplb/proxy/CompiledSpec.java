@@ -347,7 +347,7 @@ final class CompiledSpec {
     List<FailingEndpoint> failing() {
         List<FailingEndpoint> failing = new ArrayList<>();
         forEachEndpoint(endpoint -> {
-            if (!endpoint.state().health().disabled()) {
+            if (!endpoint.state().health().has(EndpointFact.DISABLED)) {
                 FailingEndpoint.of(endpoint).ifPresent(failing::add);
             }
         });

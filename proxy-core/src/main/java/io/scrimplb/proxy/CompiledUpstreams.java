@@ -15,6 +15,7 @@ import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.SpecValidator;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.tls.EndpointTls;
 import io.scrimplb.proxy.tls.EndpointTlsContexts;
 import io.scrimplb.proxy.tls.TlsContextFactory;
@@ -188,7 +189,7 @@ final class CompiledUpstreams {
         for (Upstream upstream : byName.values()) {
             for (Endpoint endpoint : upstream.checks().isEmpty() ? List.<Endpoint>of() : upstream.endpoints()) {
                 HealthCheckSpec check = upstream.checks().get(endpoint.key());
-                if (check != null && !endpoint.state().health().disabled()) {
+                if (check != null && !endpoint.state().health().has(EndpointFact.DISABLED)) {
                     targets.add(new CheckTarget(endpoint, check, upstream, upstream.filters()));
                 }
             }

@@ -2,8 +2,10 @@ package io.scrimplb.proxy;
 
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
+import io.scrimplb.proxy.health.HealthState;
 import io.scrimplb.proxy.health.Hold;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.Prober;
@@ -162,12 +164,12 @@ public final class MemberReports {
 
             EndpointState state = endpoint.state();
             Hold hold = report.holds().getOrDefault(upstreamOf(endpoint), Hold.NONE);
-            state.health().hold(hold);
             state.health()
-                    .reported(
+                    .report(new HealthState.Reported(
                             report.leaving(),
                             isAmong(report.draining(), endpoint),
-                            !isAmong(report.notReady(), endpoint));
+                            !isAmong(report.notReady(), endpoint),
+                            hold));
             if (report.load() != null) {
                 state.load(report.load());
             }
@@ -230,7 +232,7 @@ public final class MemberReports {
         Set<String> draining = report == null ? Set.of() : report.draining();
         for (Endpoint endpoint : spec.endpointsOf(member)) {
             EndpointState state = endpoint.state();
-            if (!state.health().outOfService() && !state.health().leaving()) {
+            if (!state.health().outOfService() && !state.health().has(EndpointFact.LEAVING)) {
                 continue;
             }
             String upstream = endpoint.key().upstream();
@@ -243,7 +245,10 @@ public final class MemberReports {
             if (count > 0 && named) {
                 inFlight.merge(nameOf(endpoint), count, Integer::sum);
             }
-            if (count > 0 && (!named || state.health().leaving() || draining.contains(upstreamOf(endpoint)))) {
+            if (count > 0
+                    && (!named
+                            || state.health().has(EndpointFact.LEAVING)
+                            || draining.contains(upstreamOf(endpoint)))) {
                 inFlight.merge(upstreamOf(endpoint), count, Integer::sum);
             }
         }
@@ -256,7 +261,7 @@ public final class MemberReports {
                 .anyMatch(other -> !other.key().member().equals(member)
                         && other.fit()
                         && other.weight() > 0
-                        && !other.state().health().waiting());
+                        && !other.state().health().has(EndpointFact.WAITING));
     }
 
     /**

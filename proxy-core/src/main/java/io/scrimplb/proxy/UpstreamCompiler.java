@@ -9,6 +9,7 @@ import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.endpoint.SlowStart;
 import io.scrimplb.proxy.filter.ClientRates;
 import io.scrimplb.proxy.filter.FilterChain;
+import io.scrimplb.proxy.health.HealthState;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.proxy.spec.CompressSpec;
@@ -21,6 +22,7 @@ import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.SpecValidator;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
+import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.tls.EndpointTls;
 import io.scrimplb.proxy.tls.EndpointTlsContexts;
 import io.scrimplb.proxy.tls.TlsContextFactory;
@@ -109,7 +111,7 @@ final class UpstreamCompiler {
                 state = new EndpointState(counters.computeIfAbsent(
                         Endpoint.label(spec.address()), label -> new EndpointCounters(name, label, loops)));
                 state.slowStart(slowStart);
-            } else if (state.health().disabled() && spec.state() != AdminState.DISABLED) {
+            } else if (state.health().has(EndpointFact.DISABLED) && spec.state() != AdminState.DISABLED) {
                 // Most likely the application was stopped meanwhile.
                 state.slowStart(slowStart);
             }
@@ -120,16 +122,19 @@ final class UpstreamCompiler {
             boolean sameCheck = before != null && Objects.equals(before.checks().get(key), checks.get(key));
             boolean changed = old == null
                     || !old.version().equals(spec.version())
-                    || state.health().disabled();
+                    || state.health().has(EndpointFact.DISABLED);
             if (checks.containsKey(key) && spec.state() != AdminState.DISABLED && (changed || !sameCheck)) {
                 state.health().requireCheck();
             }
-            state.health().member(spec.suspected(), spec.leaving());
-            state.health().administered(spec.state());
-            state.health().stopped(spec.name().equals(EndpointSpec.STOPPED));
-            state.health().waiting(wanted.split().waits(spec.version()));
             ChildSpec child = spec.child().orElse(null);
-            state.health().childReady(child == null || child.ready());
+            state.health()
+                    .configure(new HealthState.Configured(
+                            spec.suspected(),
+                            spec.leaving(),
+                            spec.state(),
+                            spec.name().equals(EndpointSpec.STOPPED),
+                            wanted.split().waits(spec.version()),
+                            child == null || child.ready()));
             levelsBelow = Math.max(levelsBelow, child == null ? 0 : child.levels());
             endpoints.add(new Endpoint(key, spec.weight(), state, spec.version(), child, spec.name(), spec.content()));
         }

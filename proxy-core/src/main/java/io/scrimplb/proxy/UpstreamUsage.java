@@ -3,6 +3,7 @@ package io.scrimplb.proxy;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.health.EndpointHealth;
+import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,8 +63,8 @@ public record UpstreamUsage(String upstream, int waiting, long activity, List<Of
         EndpointHealth health = state.health();
         boolean works = health.ejection().wasConnected()
                 && !health.ejection().isEjected()
-                && !health.isUnhealthy()
-                && !health.isUnchecked();
+                && !health.has(EndpointFact.UNHEALTHY)
+                && !health.has(EndpointFact.UNCHECKED);
         // In this order, a stream that ends meanwhile hides no request.
         int inFlight = state.inFlight();
         int streams = Math.min(inFlight, state.streams());

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.balance;
 
 import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.health.Standing;
 import org.jspecify.annotations.Nullable;
 
 /** Compares all endpoints of an upstream and takes the best. */
@@ -35,7 +36,7 @@ final class Candidates {
         int weights = 0;
         for (Endpoint candidate : endpoints) {
             int rank = rank(candidate, pick);
-            if (rank < 0 || rank < bestRank) {
+            if (rank == Standing.EXCLUDED.ordinal() || rank < bestRank) {
                 continue;
             }
             int difference = best == null || rank > bestRank ? -1 : order.compare(candidate, best);
@@ -55,6 +56,8 @@ final class Candidates {
     }
 
     private static int rank(Endpoint candidate, Pick pick) {
-        return pick.suits(candidate) ? Pick.FIT + 1 : pick.standing(candidate);
+        return pick.suits(candidate)
+                ? Integer.MAX_VALUE
+                : pick.standing(candidate).ordinal();
     }
 }

@@ -5,8 +5,12 @@ import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.endpoint.ExpectedUse;
 import io.scrimplb.proxy.endpoint.SlowStart;
 import io.scrimplb.proxy.health.EndpointHealth;
+import io.scrimplb.proxy.health.Liveness;
+import io.scrimplb.proxy.health.Standing;
 import io.scrimplb.proxy.spec.RequestCost;
 import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -15,18 +19,6 @@ import org.jspecify.annotations.Nullable;
  * tests can repeat a run. Belongs to one event loop. Used again for the next request.
  */
 public final class Pick {
-    /** The best {@link #standing}: nothing speaks against the endpoint. */
-    public static final int FIT = 4;
-
-    /** It is better avoided, but no health check speaks against it. */
-    public static final int DOUBTED = 3;
-
-    private static final int UNCHECKED = 2;
-
-    /** It fails its health checks, but accepts connections as far as is known. */
-    public static final int UNHEALTHY = 1;
-
-    public static final int UNREACHABLE = 0;
 
     private static final double UNIT = 0x1.0p-53;
 
@@ -56,26 +48,21 @@ public final class Pick {
 
     /** Whether the endpoint must not be chosen, because it was tried, is out of service, is held or is full. */
     public boolean excludes(Endpoint endpoint) {
-        EndpointHealth health = endpoint.state().health();
-        return health.outOfService() || health.isHeld() || isFull(endpoint) || wasTried(endpoint) || !admits(endpoint);
+        return endpoint.state().health().isExcluded() || isFull(endpoint) || wasTried(endpoint) || !admits(endpoint);
     }
 
-    /**
-     * How good an endpoint is for the request. Policies only use those with the best standing. From {@link #FIT} down to {@link
-     * #UNREACHABLE}, and -1 if it must not be chosen.
-     */
-    public int standing(Endpoint endpoint) {
-        if (excludes(endpoint)) {
-            return -1;
-        }
-        EndpointHealth health = endpoint.state().health();
-        if (health.fit()) {
-            return FIT;
-        }
-        if (health.ejection().isUnreachable() && !health.ejection().isBusy(nowNanos)) {
-            return UNREACHABLE;
-        }
-        return health.isUnhealthy() ? UNHEALTHY : health.isUnchecked() ? UNCHECKED : DOUBTED;
+    /** Returns how suitable an endpoint is for this request. */
+    public Standing standing(Endpoint endpoint) {
+        return excludes(endpoint)
+                ? Standing.EXCLUDED
+                : endpoint.state().health().standing(nowNanos);
+    }
+
+    public Standing bestStanding(List<Endpoint> endpoints) {
+        return endpoints.stream()
+                .map(this::standing)
+                .max(Comparator.naturalOrder())
+                .orElse(Standing.EXCLUDED);
     }
 
     /** Whether only other requests keep the endpoint from taking this one. */
@@ -86,7 +73,10 @@ public final class Pick {
     /** Whether a request whose session is at the endpoint has to go there, or to wait for it. */
     boolean staysAt(Endpoint endpoint) {
         EndpointHealth health = endpoint.state().health();
-        return !health.hasStopped(nowNanos) && !health.isHeld() && !wasTried(endpoint) && admits(endpoint);
+        return health.liveness(nowNanos) == Liveness.RUNNING
+                && !health.isHeld()
+                && !wasTried(endpoint)
+                && admits(endpoint);
     }
 
     /** Whether the endpoint has as many requests in flight as it may have. */

@@ -3,9 +3,11 @@ package io.scrimplb.proxy.balance;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.health.EndpointHealth;
 import io.scrimplb.proxy.health.Hold;
+import io.scrimplb.proxy.health.Liveness;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.HashKey;
 import io.scrimplb.proxy.spec.SplitSpec;
+import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -35,16 +37,16 @@ final class SplitBalancer implements Balancer {
 
         boolean hasStopped(long nowNanos) {
             for (int i = 0; i < endpoints.size(); i++) {
-                if (!endpoints.get(i).state().health().isDown(nowNanos)) {
+                if (!endpoints.get(i).state().health().liveness(nowNanos).isDown()) {
                     return false;
                 }
             }
             return true;
         }
 
-        boolean isKnownToHaveStopped() {
+        boolean isKnownToHaveStopped(long nowNanos) {
             for (int i = 0; i < endpoints.size(); i++) {
-                if (!endpoints.get(i).state().health().isKnownToHaveStopped()) {
+                if (endpoints.get(i).state().health().liveness(nowNanos) != Liveness.STOPPED) {
                     return false;
                 }
             }
@@ -268,13 +270,15 @@ final class SplitBalancer implements Balancer {
 
     /** The first one, unless the second one is better. */
     private static @Nullable Endpoint better(@Nullable Endpoint first, @Nullable Endpoint second, Pick pick) {
-        return first == null || (second != null && pick.standing(second) > pick.standing(first)) ? second : first;
+        return first == null || (second != null && !pick.standing(first).isAtLeast(pick.standing(second)))
+                ? second
+                : first;
     }
 
     /** The waiting group that serves because all before it have stopped; null if there is none. */
     private @Nullable Group standIn(long nowNanos) {
         for (Group group : serving) {
-            if (!group.hasStopped(nowNanos) || (servesElsewhere && !group.isKnownToHaveStopped())) {
+            if (servesElsewhere ? !group.isKnownToHaveStopped(nowNanos) : !group.hasStopped(nowNanos)) {
                 return null;
             }
         }
@@ -304,7 +308,7 @@ final class SplitBalancer implements Balancer {
 
     @Override
     public boolean keepsWaiting(Endpoint endpoint, long nowNanos) {
-        if (!endpoint.state().health().waiting()) {
+        if (!endpoint.state().health().has(EndpointFact.WAITING)) {
             return false;
         }
         Group standIn = standIn(nowNanos);

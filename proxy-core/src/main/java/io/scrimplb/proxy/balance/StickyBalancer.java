@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.balance;
 
 import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.health.Liveness;
 import io.scrimplb.proxy.spec.CookieSpec;
 import java.util.HashMap;
 import java.util.List;
@@ -84,7 +85,7 @@ final class StickyBalancer implements Balancer {
         if (bound == null || pick.excludes(bound)) {
             return other;
         }
-        return other == null || pick.standing(other) <= pick.standing(bound) ? bound : other;
+        return other == null || pick.standing(bound).isAtLeast(pick.standing(other)) ? bound : other;
     }
 
     @Override
@@ -98,7 +99,7 @@ final class StickyBalancer implements Balancer {
         boolean lasts = bound != null
                 && !pick.isSessionLost()
                 && pick.admits(bound)
-                && !bound.state().health().hasStopped(pick.nowNanos());
+                && bound.state().health().liveness(pick.nowNanos()) == Liveness.RUNNING;
         return lasts ? null : cookie + '=' + token + attributes;
     }
 

@@ -3,6 +3,7 @@ package io.scrimplb.proxy.check;
 import io.scrimplb.proxy.endpoint.EndpointKey;
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.health.HealthCheckState;
+import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Loop;
 import java.util.Collection;
@@ -82,7 +83,7 @@ public final class HealthChecks {
 
     /** Whether every endpoint has the result of its first check. */
     public synchronized boolean areAllChecked() {
-        return checked.keySet().stream().noneMatch(state -> state.health().isUnchecked());
+        return checked.keySet().stream().noneMatch(state -> state.health().has(EndpointFact.UNCHECKED));
     }
 
     /** Least time between two checks of an endpoint, so that all together keep to {@link #MAX_PER_SECOND}. */

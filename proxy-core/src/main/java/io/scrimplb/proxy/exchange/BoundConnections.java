@@ -45,7 +45,7 @@ public final class BoundConnections {
         for (Connection connection : idle) {
             if (connection.endpoint() == endpoint) {
                 idle.remove(connection);
-                if (!endpoint.health().outOfService() && !endpoint.health().isHeld() && connection.isClean()) {
+                if (!endpoint.health().isExcluded() && connection.isClean()) {
                     return connection;
                 }
                 connection.close();

@@ -11,6 +11,7 @@ import io.scrimplb.proxy.explain.Explanation.EndpointStep;
 import io.scrimplb.proxy.explain.Explanation.Objection;
 import io.scrimplb.proxy.explain.Explanation.UpstreamStep;
 import io.scrimplb.proxy.health.EndpointHealth;
+import io.scrimplb.proxy.health.Standing;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.CookieSpec;
 import io.scrimplb.proxy.spec.HashKey;
@@ -106,7 +107,7 @@ final class UpstreamPreview {
     }
 
     UpstreamStep step() {
-        int best = upstream.endpoints().stream().mapToInt(pick::standing).max().orElse(-1);
+        Standing best = pick.bestStanding(upstream.endpoints());
         List<EndpointStep> endpoints = new ArrayList<>();
         Optional<Rating> rating = Optional.empty();
         for (Endpoint endpoint : upstream.endpoints()) {
@@ -133,7 +134,7 @@ final class UpstreamPreview {
     }
 
     /** @param best standing of the best endpoint */
-    private EndpointStep step(Endpoint endpoint, int best) {
+    private EndpointStep step(Endpoint endpoint, Standing best) {
         boolean candidate = !mustWait()
                 && ((pick.standing(endpoint) == best && endpoint.weight() > 0 && !isOtherVersion(endpoint))
                         || chosen.containsKey(endpoint));

@@ -1,58 +1,39 @@
 package io.scrimplb.proxy.health;
 
-import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.proxy.health.HealthState.FailedCheck;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.time.Instant;
-import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known about the fitness of an endpoint. Each source has a fact of its own: the operator, the cluster, the endpoint's member,
- * failed attempts, health checks. An endpoint is used again when none speaks against it. Thread-safe.
+ * Shares the {@link HealthState} of an endpoint between threads, and combines it with what requests have shown about the endpoint. The results
+ * are its {@link #standing} for new requests and the {@link #liveness} of its application. This class is thread-safe and takes no locks.
  */
 public final class EndpointHealth {
     /** Least time between two extra checks, which strangers and members can cause. */
     static final long DOUBT_PAUSE_NANOS = 1_000_000_000L;
 
-    private volatile boolean suspected;
-    private volatile boolean leaving;
-    private volatile boolean outOfService;
-    private volatile boolean ready = true;
-    private volatile boolean waiting;
-    private volatile Hold hold = Hold.NONE;
+    private static final AtomicReferenceFieldUpdater<EndpointHealth, HealthState> STATE =
+            AtomicReferenceFieldUpdater.newUpdater(EndpointHealth.class, HealthState.class, "state");
 
-    /** When the last hold ended, as {@link System#nanoTime()}; 0 if there was none. */
-    private volatile long releasedNanos;
-
-    private volatile boolean wakeUpAsked;
-
-    private volatile boolean readyInSpec = true;
-    private boolean readyReported = true;
-    private Hold holdReported = Hold.NONE;
-
-    private boolean abandoned;
-    private boolean stoppedInSpec;
-    private boolean leavingInSpec;
-    private boolean leavingReported;
-    private boolean drainingReported;
-    private volatile AdminState administered = AdminState.ENABLED;
+    private volatile HealthState state = HealthState.INITIAL;
     private final EjectionState ejection = new EjectionState();
     private final StallDetector stall = new StallDetector();
+    private final AtomicBoolean wakeUpAsked = new AtomicBoolean();
 
     // Most endpoints never need it.
     private volatile @Nullable ErrorWindow errors;
-    private volatile @Nullable FailedCheck failedCheck;
-
-    /** When it began to wait for a health check; null if it has a result, or needs none. */
-    private volatile @Nullable Unchecked unchecked;
 
     /** Null if it has no health check. */
     private volatile @Nullable Checker checker;
 
-    /** Since when its health checks only time out; null if they fail in another way, or it is healthy. */
-    private volatile @Nullable Long lateSinceNanos;
+    /** When the last hold ended, as {@link System#nanoTime()}; 0 if there was none. */
+    private volatile long releasedNanos;
 
     private volatile long doubtedNanos = System.nanoTime() - DOUBT_PAUSE_NANOS;
 
@@ -68,182 +49,99 @@ public final class EndpointHealth {
         void confirm();
     }
 
-    private record Unchecked(Instant since, long sinceNanos) {}
+    // ---- Inputs
 
-    /** Since when the facts of the cluster and of the member hold; null until there is one. */
-    private @Nullable Map<EndpointFact, Instant> since;
-
-    /** Sets what the cluster says about the member, as in the last spec. */
-    public synchronized void member(boolean isSuspected, boolean isLeaving) {
-        suspected = isSuspected;
-        leavingInSpec = isLeaving;
-        leaving = leavingInSpec || leavingReported;
-        setFact(EndpointFact.SUSPECTED, suspected);
-        setFact(EndpointFact.LEAVING, leaving);
+    public void configure(HealthState.Configured configured) {
+        wakeUpAsked.set(false);
+        update(before -> before.with(configured, Instant.now()));
     }
 
-    /** Sets what the member itself reports. That is faster than a new spec. */
-    public synchronized void reported(boolean isLeaving, boolean isDraining, boolean isReady) {
-        leavingReported = isLeaving;
-        leaving = leavingInSpec || leavingReported;
-        drainingReported = isDraining;
-        if (readyReported && !isReady) {
-            doubt(System.nanoTime());
-        }
-        readyReported = isReady;
-        ready = readyInSpec && readyReported;
-        setFact(EndpointFact.LEAVING, leaving);
-        updateService();
-        setFact(EndpointFact.UNHEALTHY, !ready);
-    }
-
-    /**
-     * Sets whether the member holds the endpoint. What was known about its failures ends with a hold, because the member has seen the
-     * application work before it releases it.
-     */
-    public synchronized void hold(Hold reported) {
-        holdReported = reported;
-        updateHold();
-    }
-
-    /** Sets whether it only stands for a stopped application, as in the last spec. */
-    public synchronized void stopped(boolean isStopped) {
-        stoppedInSpec = isStopped;
-        updateHold();
+    public void report(HealthState.Reported reported) {
+        wakeUpAsked.set(false);
+        update(before -> before.with(reported, Instant.now()));
     }
 
     /** From now on no request waits for a hold, because nobody would end it. */
-    public synchronized void abandonHolds() {
-        abandoned = true;
-        updateHold();
+    public void abandonHolds() {
+        update(before -> before.withHoldsAbandoned(Instant.now()));
     }
 
-    private void updateHold() {
-        Hold wanted = stoppedInSpec && holdReported == Hold.NONE ? Hold.SLEEPING : holdReported;
-        Hold next = abandoned && wanted.isWorthWaiting() ? Hold.START_FAILED : wanted;
-        wakeUpAsked = false;
-        boolean changes = isHeld() != (next != Hold.NONE);
-        if (changes) {
-            checked(null);
-            lateSinceNanos = null;
-            ejection.trialPassed(System.nanoTime());
-            stall.answered();
-            releasedNanos = System.nanoTime();
+    /** The endpoint is new or has changed. It is not {@link #fit} until {@link #checked} is called. */
+    public void requireCheck() {
+        update(before -> before.withCheckDue(System.nanoTime(), Instant.now()));
+    }
+
+    /** Sets the result of its health checks: why it is unhealthy, or null if it is healthy or not checked. */
+    public void checked(@Nullable FailedCheck failed) {
+        update(before -> before.withCheckResult(failed, Instant.now()));
+    }
+
+    /** Sets whether its health checks fail by timing out. */
+    public void checkTimedOut(boolean timedOut, long nowNanos) {
+        update(before -> before.withCheckTimedOut(timedOut, nowNanos, Instant.now()));
+    }
+
+    /** Applies a transition atomically, and then starts the health checks that it calls for. */
+    private void update(UnaryOperator<HealthState> transition) {
+        Checker checks = checker;
+        HealthState before;
+        HealthState after;
+        boolean backInService;
+        do {
+            before = state;
+            after = transition.apply(before);
+            backInService = before.isOutOfService() && !after.isOutOfService();
+            if (backInService && checks != null) {
+                after = after.withCheckDue(System.nanoTime(), Instant.now());
+            }
+            if (before.isHeld() != after.isHeld()) {
+                // A request that sees the new state must not find the failures or connections of the previous process.
+                releasedNanos = System.nanoTime();
+                ejection.trialPassed(releasedNanos);
+                stall.answered();
+            }
+        } while (!STATE.compareAndSet(this, before, after));
+
+        if (checks == null) {
+            return;
         }
-        hold = next;
-        setFact(EndpointFact.HELD, next == Hold.PAUSED);
-        setFact(EndpointFact.SLEEPING, next == Hold.SLEEPING || next == Hold.START_FAILED);
+        if (before.isHeld() != after.isHeld()) {
+            checks.resume();
+        }
+        if (before.isReportedReady() && !after.isReportedReady()) {
+            doubt(System.nanoTime());
+        }
+        if (backInService) {
+            checks.restart();
+        }
+    }
+
+    /** Sets what runs its health checks; null if it has none. */
+    public void checker(@Nullable Checker runs) {
+        checker = runs;
+    }
+
+    /** There is a sign that the application is not ready. Its health check decides, if it has one. */
+    public void doubt(long nowNanos) {
         Checker runs = checker;
-        if (changes && runs != null) {
-            runs.resume();
+        if (runs != null && nowNanos - doubtedNanos >= DOUBT_PAUSE_NANOS) {
+            doubtedNanos = nowNanos;
+            runs.confirm();
         }
     }
 
-    public Hold hold() {
-        return hold;
-    }
-
-    /** Whether its member keeps requests and health checks away from it. */
-    public boolean isHeld() {
-        return hold != Hold.NONE;
+    /** Call this before an ejection ends. An application that was gone may accept connections before it is ready. */
+    public void returns(long nowNanos) {
+        Checker checks = checker;
+        if (checks != null && ejection.isDead(nowNanos)) {
+            requireCheck();
+            checks.restart();
+        }
     }
 
     /** Whether it sleeps, and nobody has asked for it since its member's last report. */
     public boolean askToWake() {
-        return hold == Hold.SLEEPING && !wakeUpAsked && isFirstToAsk();
-    }
-
-    private synchronized boolean isFirstToAsk() {
-        boolean first = !wakeUpAsked;
-        wakeUpAsked = true;
-        return first;
-    }
-
-    /** Whether a connection from this time of {@link System#nanoTime()} may lead to a process that is stopped or replaced. */
-    public boolean outdates(long nanos) {
-        long released = releasedNanos;
-        return isHeld() || (released != 0 && nanos - released < 0);
-    }
-
-    /** Sets whether a child has an endpoint that runs, as in the last spec. */
-    public synchronized void childReady(boolean isReady) {
-        readyInSpec = isReady;
-        ready = readyInSpec && readyReported;
-        setFact(EndpointFact.UNHEALTHY, !ready);
-    }
-
-    /** Sets what the operator of the load balancer decided, as in the last spec. */
-    public synchronized void administered(AdminState state) {
-        administered = state;
-        updateService();
-    }
-
-    /** Sets whether its version is kept from serving, as in the last spec. */
-    public synchronized void waiting(boolean isWaiting) {
-        waiting = isWaiting;
-        setFact(EndpointFact.WAITING, waiting);
-    }
-
-    /** Whether its version is kept from serving. It may be {@link #fit} all the same. */
-    public boolean waiting() {
-        return waiting;
-    }
-
-    private void updateService() {
-        boolean draining = drainingReported || administered == AdminState.DRAINING;
-        boolean disabled = administered == AdminState.DISABLED;
-        if (outOfService && !draining && !disabled) {
-            checkAgain();
-        }
-        outOfService = draining || disabled;
-        setFact(EndpointFact.DRAINING, draining);
-        setFact(EndpointFact.DISABLED, disabled);
-    }
-
-    private void setFact(EndpointFact fact, boolean holds) {
-        if (holds) {
-            since = since == null ? new EnumMap<>(EndpointFact.class) : since;
-            since.putIfAbsent(fact, Instant.now());
-        } else if (since != null) {
-            since.remove(fact);
-        }
-    }
-
-    /** Everything that speaks against the endpoint, and since when. Empty if it is {@link #fit} and does not wait. */
-    public synchronized Map<EndpointFact, Instant> facts() {
-        Map<EndpointFact, Instant> facts = new EnumMap<>(EndpointFact.class);
-        if (since != null) {
-            facts.putAll(since);
-        }
-        Unchecked due = unchecked;
-        if (due != null && !isHeld()) {
-            facts.put(EndpointFact.UNCHECKED, due.since());
-        }
-        ejection.ejection().ifPresent(ejected -> facts.put(EndpointFact.EJECTED, ejected.since()));
-        failedCheck()
-                .ifPresent(failed -> facts.merge(
-                        EndpointFact.UNHEALTHY,
-                        failed.since(),
-                        (first, second) -> first.isBefore(second) ? first : second));
-        return facts;
-    }
-
-    /** Whether the member is about to leave. The endpoint may go on without it. */
-    public boolean leaving() {
-        return leaving;
-    }
-
-    /**
-     * Whether a person has taken the endpoint out of service: it drains or is disabled. It finishes its work and gets no new
-     * requests, not even if there is no other endpoint.
-     */
-    public boolean outOfService() {
-        return outOfService;
-    }
-
-    /** Whether the operator switched it off. */
-    public boolean disabled() {
-        return administered == AdminState.DISABLED;
+        return hold() == Hold.SLEEPING && wakeUpAsked.compareAndSet(false, true);
     }
 
     /** Whether it is put aside after failures. */
@@ -267,123 +165,76 @@ public final class EndpointHealth {
         return known;
     }
 
-    /** Sets the result of its health checks: why it is unhealthy, or null if it is healthy or not checked. */
-    public void checked(@Nullable FailedCheck failed) {
-        failedCheck = failed;
-        unchecked = null;
-    }
+    // ---- Results
 
-    /** The endpoint is new or has changed. It is not {@link #fit} until {@link #checked} is called. */
-    public void requireCheck() {
-        if (unchecked == null) {
-            unchecked = new Unchecked(Instant.now(), System.nanoTime());
+    /** Returns how suitable the endpoint is for a new request at this time of {@link System#nanoTime()}. */
+    public Standing standing(long nowNanos) {
+        Standing standing = state.standing();
+        if (standing == Standing.EXCLUDED || !ejection.isEjected()) {
+            return standing;
         }
-    }
-
-    /** Sets what runs its health checks; null if it has none. */
-    public void checker(@Nullable Checker runs) {
-        checker = runs;
-    }
-
-    /** There is a sign that the application is not ready. Its health check decides, if it has one. */
-    public void doubt(long nowNanos) {
-        Checker runs = checker;
-        if (runs != null && nowNanos - doubtedNanos >= DOUBT_PAUSE_NANOS) {
-            doubtedNanos = nowNanos;
-            runs.confirm();
+        if (ejection.isUnreachable() && !ejection.isBusy(nowNanos)) {
+            return Standing.UNREACHABLE;
         }
+        return standing == Standing.FIT ? Standing.DOUBTED : standing;
     }
 
-    /** Sets whether its health checks fail by timing out. */
-    public void checkTimedOut(boolean timedOut, long nowNanos) {
-        if (!timedOut) {
-            lateSinceNanos = null;
-        } else if (lateSinceNanos == null) {
-            lateSinceNanos = nowNanos;
-        }
+    /** Returns whether the standing is {@link Standing#FIT}, which does not depend on the time. */
+    public boolean fit() {
+        return state.standing() == Standing.FIT && !ejection.isEjected();
     }
 
-    /** Call this before an ejection ends. An application that was gone may accept connections before it is ready. */
-    public void returns(long nowNanos) {
-        if (ejection.isDead(nowNanos)) {
-            checkAgain();
-        }
+    /** Returns whether the standing is {@link Standing#EXCLUDED}, which does not depend on the time. */
+    public boolean isExcluded() {
+        return state.standing() == Standing.EXCLUDED;
     }
 
-    private void checkAgain() {
-        Checker runs = checker;
-        if (runs != null) {
-            requireCheck();
-            runs.restart();
-        }
+    /** Returns whether the application is running at this time of {@link System#nanoTime()}. */
+    public Liveness liveness(long nowNanos) {
+        return state.liveness(ejection.isDead(nowNanos), checker != null, nowNanos);
     }
 
-    /** Whether it waits for the result of its first health check. */
-    public boolean isUnchecked() {
-        return unchecked != null && !isHeld();
+    public boolean has(EndpointFact fact) {
+        return fact == EndpointFact.EJECTED ? ejection.isEjected() : state.has(fact);
+    }
+
+    /** Everything that speaks against the endpoint, and since when. Empty if it is {@link #fit} and does not wait. */
+    public Map<EndpointFact, Instant> facts() {
+        Map<EndpointFact, Instant> facts = state.copyFacts();
+        ejection.ejection().ifPresent(ejected -> facts.put(EndpointFact.EJECTED, ejected.since()));
+        return facts;
+    }
+
+    /**
+     * Whether a person has taken the endpoint out of service: it drains or is disabled. It finishes its work and gets no new
+     * requests, not even if there is no other endpoint.
+     */
+    public boolean outOfService() {
+        return state.isOutOfService();
+    }
+
+    public Hold hold() {
+        return state.hold();
+    }
+
+    /** Whether its member keeps requests and health checks away from it. */
+    public boolean isHeld() {
+        return state.isHeld();
+    }
+
+    /** Whether a connection from this time of {@link System#nanoTime()} may lead to a process that is stopped or replaced. */
+    public boolean outdates(long nanos) {
+        long released = releasedNanos;
+        return isHeld() || (released != 0 && nanos - released < 0);
     }
 
     /** Whether it is unchecked, and became so after a time of {@link System#nanoTime()}. */
     public boolean becameUncheckedAfter(long nanos) {
-        Unchecked due = unchecked;
-        return due != null && due.sinceNanos() - nanos > 0;
-    }
-
-    /** Whether it fails the health checks of this proxy or of its member. */
-    public boolean isUnhealthy() {
-        return !ready || failedCheck != null;
+        return state.becameUncheckedAfter(nanos);
     }
 
     /** Why it is unhealthy; empty if it is healthy or not checked. */
     public Optional<FailedCheck> failedCheck() {
-        return isHeld() ? Optional.empty() : Optional.ofNullable(failedCheck);
+        return state.failedCheck();
     }
-
-    /** Whether nothing speaks against the endpoint. Balancers use the others only if there is no such endpoint. */
-    public boolean fit() {
-        return !suspected
-                && !leaving
-                && !outOfService
-                && !isHeld()
-                && !isUnhealthy()
-                && !isUnchecked()
-                && !ejection.isEjected();
-    }
-
-    /**
-     * Whether the application there has stopped or is about to. Doubts and bad answers are not enough. This ends its sessions.
-     *
-     * @param nowNanos as {@link System#nanoTime()}
-     */
-    public boolean hasStopped(long nowNanos) {
-        return leaving || isDown(nowNanos);
-    }
-
-    /** As {@link #hasStopped}, but a member that leaves is not enough: it may only restart, while the application goes on. */
-    public boolean isDown(long nowNanos) {
-        return outOfService
-                || (isHeld() ? !ready : (isUnhealthy() && !mayBeBusy(nowNanos)) || ejection.isDead(nowNanos));
-    }
-
-    /** Whether its machine or an operator has said that it is down. Failed connects are not enough: the cause may be on the way there. */
-    public boolean isKnownToHaveStopped() {
-        return outOfService || !ready;
-    }
-
-    /** A check waits behind the long request of a single worker. A member does not report why its own check fails. */
-    private boolean mayBeBusy(long nowNanos) {
-        if (checker == null || !readyInSpec) {
-            return false;
-        }
-        Long lateSince = lateSinceNanos;
-        return lateSince == null ? failedCheck == null : nowNanos - lateSince < EjectionState.BUSY_NANOS;
-    }
-
-    /**
-     * Why an endpoint is unhealthy.
-     *
-     * @param reason what its last check found, such as {@code GET /healthz answered 500}
-     * @param since when it became unhealthy
-     */
-    public record FailedCheck(String reason, Instant since) {}
 }

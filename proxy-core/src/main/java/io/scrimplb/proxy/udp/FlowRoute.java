@@ -5,10 +5,12 @@ import io.netty.buffer.ByteBufUtil;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.health.EndpointHealth;
+import io.scrimplb.proxy.health.Liveness;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.tcp.BalancedSession;
 import io.scrimplb.proxy.telemetry.DropReason;
+import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.DatagramLink;
@@ -119,7 +121,7 @@ final class FlowRoute implements DatagramLink.Events {
         if (endpoint != null
                 && last != null
                 && !last.retired()
-                && !last.health().hasStopped(loop.now())
+                && last.health().liveness(loop.now()) == Liveness.RUNNING
                 && !last.health().isHeld()) {
             open(endpoint);
         } else {
@@ -275,7 +277,7 @@ final class FlowRoute implements DatagramLink.Events {
                 endpoint == null || !settled ? null : endpoint.state().health();
         if (nowNanos - wantedNanos >= LEAVE_NANOS || (health != null && health.isHeld())) {
             leave();
-        } else if (health != null && health.leaving()) {
+        } else if (health != null && health.has(EndpointFact.LEAVING)) {
             // The member need not wait. Its application may go on without it.
             attempt.end(Outcome.ANSWERED);
         } else if (health != null && endpoint != null && attempt.endpoint() == null) {
@@ -289,7 +291,8 @@ final class FlowRoute implements DatagramLink.Events {
             return all.isEmpty();
         }
         EndpointHealth health = endpoint.state().health();
-        return !health.outOfService() && !(health.isUnhealthy() && all.stream().anyMatch(Endpoint::fit));
+        return !health.outOfService()
+                && !(health.has(EndpointFact.UNHEALTHY) && all.stream().anyMatch(Endpoint::fit));
     }
 
     private void rejoin(Predicate<Endpoint> isSame) {

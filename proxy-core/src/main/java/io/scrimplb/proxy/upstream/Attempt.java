@@ -6,7 +6,9 @@ import io.scrimplb.proxy.balance.RequestView;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointKey;
 import io.scrimplb.proxy.health.BlockedWorkerDetector;
+import io.scrimplb.proxy.health.Liveness;
 import io.scrimplb.proxy.health.Outcome;
+import io.scrimplb.proxy.health.Standing;
 import io.scrimplb.proxy.tls.EndpointTlsException;
 import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.HostSilence;
@@ -392,14 +394,14 @@ public final class Attempt {
         }
         awaitWorker(endpoint);
         learn(endpoint, Outcome.CONNECT_TIMEOUT);
-        boolean stopped = endpoint.state().health().hasStopped(loop.now());
+        boolean stopped = endpoint.state().health().liveness(loop.now()) != Liveness.RUNNING;
         if (endpoint == session && !stopped) {
             return false;
         }
         // A lost packet is no reason to use an endpoint that has not passed its health check.
-        int least = opening >= MAX_HOPELESS ? Pick.UNHEALTHY : Pick.UNREACHABLE;
-        int best = among.endpoints().stream().mapToInt(pick::standing).max().orElse(-1);
-        return best >= least && (stopped || best >= Pick.DOUBTED || best == Pick.UNREACHABLE);
+        Standing least = opening >= MAX_HOPELESS ? Standing.UNHEALTHY : Standing.UNREACHABLE;
+        Standing best = pick.bestStanding(among.endpoints());
+        return best.isAtLeast(least) && (stopped || best.isAtLeast(Standing.DOUBTED) || best == Standing.UNREACHABLE);
     }
 
     /** The end of the response says that the endpoint has failed, as gRPC does. Counts like the status 500. */

@@ -4,6 +4,8 @@ import io.scrimplb.proxy.balance.Pick;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.health.EndpointHealth;
 import io.scrimplb.proxy.health.Hold;
+import io.scrimplb.proxy.health.Standing;
+import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.transport.Loop;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +59,7 @@ public final class EndpointChoice {
             return isBeingChecked(among, pick, found);
         }
         return (among.isLimited() && among.endpoints().stream().anyMatch(pick::awaits))
-                || (pick.standing(found) < Pick.DOUBTED
+                || (!pick.standing(found).isAtLeast(Standing.DOUBTED)
                         && among.endpoints().stream()
                                 .anyMatch(one -> isHeldFor(among, pick, one)
                                         || (one.weight() > 0 && isBeingChecked(among, pick, one))));
@@ -106,7 +108,7 @@ public final class EndpointChoice {
                     ? !pick.admits(endpoint)
                     : among.balancer().keepsWaiting(endpoint, nowNanos);
             otherVersions += otherVersion && !pick.isVersionChosen() ? 1 : 0;
-            if (endpoint.state().health().disabled()
+            if (endpoint.state().health().has(EndpointFact.DISABLED)
                     || endpoint.state().health().hold() == Hold.START_FAILED
                     || otherVersion
                     || (endpoint.weight() == 0 && among.balancer().session(pick) != endpoint)) {

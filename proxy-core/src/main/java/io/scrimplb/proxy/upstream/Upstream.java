@@ -5,6 +5,7 @@ import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointKey;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.health.Hold;
+import io.scrimplb.proxy.health.Liveness;
 import io.scrimplb.proxy.health.RetryBudget;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ConnectionSpec;
@@ -202,7 +203,7 @@ public record Upstream(
                                 endpoint.state().counters().backend(),
                                 endpoint.state().inFlight(),
                                 facts(endpoint),
-                                endpoint.state().health().hasStopped(System.nanoTime())))
+                                endpoint.state().health().liveness(System.nanoTime()) != Liveness.RUNNING))
                         .toList());
     }
 
@@ -219,7 +220,7 @@ public record Upstream(
     public List<Endpoint> admitted() {
         return balancer.usesVersions()
                 ? endpoints.stream()
-                        .filter(endpoint -> !endpoint.state().health().waiting())
+                        .filter(endpoint -> !endpoint.state().health().has(EndpointFact.WAITING))
                         .toList()
                 : endpoints;
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointKey;
 import io.scrimplb.proxy.endpoint.EndpointState;
+import io.scrimplb.proxy.health.HealthInputs;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ final class RoundRobinBalancerTest {
     private static Endpoint endpoint(int number, int weight, boolean suspected) {
         EndpointKey key = new EndpointKey("app", new InetSocketAddress("127.0.0.1", 1000 + number), "m" + number);
         EndpointState state = new EndpointState(new EndpointCounters("app", "b" + number, 1));
-        state.health().member(suspected, false);
+        state.health().configure(HealthInputs.member(suspected, false));
         return new Endpoint(key, weight, state, "", null, "", Optional.empty());
     }
 

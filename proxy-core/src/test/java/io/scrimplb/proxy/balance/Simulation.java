@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.balance;
 
 import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.health.HealthInputs;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -152,8 +153,8 @@ final class Simulation {
 
         private void refused(Endpoint by) {
             by.state().attemptEnded();
-            by.state().health().member(true, false);
-            at(now + REST_NANOS, () -> by.state().health().member(false, false));
+            by.state().health().configure(HealthInputs.member(true, false));
+            at(now + REST_NANOS, () -> by.state().health().configure(HealthInputs.member(false, false)));
             attempt();
         }
 

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.health.EjectionReason;
 import io.scrimplb.proxy.health.EndpointHealth;
+import io.scrimplb.proxy.health.HealthInputs;
+import io.scrimplb.proxy.health.HealthState;
+import io.scrimplb.proxy.health.Hold;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -91,7 +94,7 @@ class SplitBalancerTest {
     @Test
     void aWaitingVersionGetsNothingWhileTheOldOneIsOnlyFullDoubtedOrBad() {
         Balancer gate = balancer(0, true);
-        health(old).member(true, false);
+        health(old).configure(HealthInputs.member(true, false));
         health(old).ejection().eject(EjectionReason.ERRORS, 0);
         assertThat(choose(gate, Request.ANY)).isSameAs(old);
 
@@ -111,8 +114,8 @@ class SplitBalancerTest {
         switch (how) {
             case "refuses" -> health(old).ejection().ended(Outcome.REFUSED, 0);
             case "hangs" -> health(old).ejection().eject(EjectionReason.SILENT, -60 * SECOND);
-            case "drains" -> health(old).administered(AdminState.DRAINING);
-            default -> health(old).reported(false, false, false);
+            case "drains" -> health(old).configure(HealthInputs.administered(AdminState.DRAINING));
+            default -> health(old).report(new HealthState.Reported(false, false, false, Hold.NONE));
         }
 
         assertThat(choose(gate, Request.ANY)).isSameAs(next);
@@ -129,7 +132,7 @@ class SplitBalancerTest {
         health(old).ejection().ended(Outcome.REFUSED, 60 * SECOND);
         assertThat(gate.pick(pick)).isNotSameAs(next);
 
-        health(old).reported(false, false, false);
+        health(old).report(new HealthState.Reported(false, false, false, Hold.NONE));
         assertThat(gate.pick(pick)).isSameAs(next);
     }
 
@@ -148,8 +151,8 @@ class SplitBalancerTest {
     @Test
     void aHealthCheckThatAllFailNeitherLetsAVersionInNorTakesTheApplicationDown() {
         Balancer gate = balancer(0, true);
-        health(old).reported(false, false, false);
-        health(next).reported(false, false, false);
+        health(old).report(new HealthState.Reported(false, false, false, Hold.NONE));
+        health(next).report(new HealthState.Reported(false, false, false, Hold.NONE));
         assertThat(choose(gate, Request.ANY)).isSameAs(old);
 
         health(old).ejection().ended(Outcome.REFUSED, 0);
@@ -191,7 +194,7 @@ class SplitBalancerTest {
     }
 
     private Balancer balancer(int percent, boolean waits, boolean servesElsewhere) {
-        health(next).waiting(waits);
+        health(next).configure(new HealthState.Configured(false, false, AdminState.ENABLED, false, waits, true));
         SplitSpec split = new SplitSpec(
                 List.of(new Group(Set.of("old"), 100, false), new Group(Set.of("new"), percent, waits)),
                 HashKey.CLIENT,

@@ -15,6 +15,9 @@ import io.scrimplb.proxy.explain.Explanation.EndpointStep;
 import io.scrimplb.proxy.explain.Explanation.Objection;
 import io.scrimplb.proxy.explain.Explanation.UpstreamStep;
 import io.scrimplb.proxy.health.EjectionReason;
+import io.scrimplb.proxy.health.HealthInputs;
+import io.scrimplb.proxy.health.HealthState;
+import io.scrimplb.proxy.health.Hold;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.health.RetryBudget;
 import io.scrimplb.proxy.spec.AdminState;
@@ -166,7 +169,7 @@ final class UpstreamPreviewTest {
         quick.state().responseTime().observe(2 * MILLI, false, now);
         busy.state().responseTime().observe(2 * MILLI, false, now);
         slow.state().responseTime().observe(20 * MILLI, false, now);
-        suspected.state().health().member(true, false);
+        suspected.state().health().configure(HealthInputs.member(true, false));
         fresh.state().slowStart(new SlowStart(now, TimeUnit.HOURS.toNanos(1)));
         QueueSpec limits = new QueueSpec(4, 10, Duration.ofSeconds(1));
 
@@ -178,7 +181,7 @@ final class UpstreamPreviewTest {
     void aSuspectedEndpointIsACandidateIfThereIsNoBetterOne(BalancePolicy policy) {
         Endpoint suspected = endpoint(1, 100);
         Endpoint ejected = endpoint(2, 100);
-        suspected.state().health().member(true, false);
+        suspected.state().health().configure(HealthInputs.member(true, false));
         ejected.state().health().ejection().ended(Outcome.REFUSED, loop.tick());
         Upstream upstream = upstream(policy, QueueSpec.DEFAULT, suspected, ejected);
 
@@ -225,9 +228,10 @@ final class UpstreamPreviewTest {
     @Test
     void everyReasonAgainstAnEndpointIsNamed() {
         Endpoint endpoint = endpoint(1, 100);
-        endpoint.state().health().member(true, true);
-        endpoint.state().health().reported(false, true, false);
-        endpoint.state().health().administered(AdminState.DISABLED);
+        endpoint.state().health().report(new HealthState.Reported(false, true, false, Hold.NONE));
+        endpoint.state()
+                .health()
+                .configure(new HealthState.Configured(true, true, AdminState.DISABLED, false, false, true));
         endpoint.state().health().ejection().eject(EjectionReason.ERRORS, System.nanoTime());
         endpoint.state().attemptBegun();
         Upstream upstream = upstream(BalancePolicy.P2C, new QueueSpec(1, 10, Duration.ofSeconds(1)), endpoint);

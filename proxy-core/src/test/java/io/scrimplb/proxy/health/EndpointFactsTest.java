@@ -2,7 +2,7 @@ package io.scrimplb.proxy.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.proxy.health.EndpointHealth.FailedCheck;
+import io.scrimplb.proxy.health.HealthState.FailedCheck;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.time.Instant;
@@ -18,10 +18,9 @@ final class EndpointFactsTest {
     void everyFactButWaitingMakesTheEndpointUnfitAndEndsByItself() {
         assertThat(health.facts()).isEmpty();
 
-        health.member(true, true);
         health.requireCheck();
-        health.reported(false, true, false);
-        health.administered(AdminState.DISABLED);
+        health.report(new HealthState.Reported(false, true, false, Hold.NONE));
+        health.configure(new HealthState.Configured(true, true, AdminState.DISABLED, false, false, true));
         health.ejection().ended(Outcome.REFUSED, 1);
 
         assertThat(health.fit()).isFalse();
@@ -29,10 +28,10 @@ final class EndpointFactsTest {
                 .containsOnlyKeys(EnumSet.complementOf(
                         EnumSet.of(EndpointFact.WAITING, EndpointFact.HELD, EndpointFact.SLEEPING)));
 
-        health.member(false, false);
+        health.configure(HealthInputs.member(false, false));
         health.checked(null);
-        health.reported(false, false, true);
-        health.administered(AdminState.ENABLED);
+        health.report(new HealthState.Reported(false, false, true, Hold.NONE));
+        health.configure(HealthInputs.administered(AdminState.ENABLED));
         health.ejection().connected(2);
 
         assertThat(health.facts()).isEmpty();
@@ -41,10 +40,10 @@ final class EndpointFactsTest {
         // These two exclude each other, and end what is known of failures.
         Map.of(Hold.PAUSED, EndpointFact.HELD, Hold.SLEEPING, EndpointFact.SLEEPING)
                 .forEach((hold, fact) -> {
-                    health.hold(hold);
+                    health.report(new HealthState.Reported(false, false, true, hold));
                     assertThat(health.facts()).containsOnlyKeys(fact);
                     assertThat(health.fit()).isFalse();
-                    health.hold(Hold.NONE);
+                    health.report(new HealthState.Reported(false, false, true, Hold.NONE));
                     assertThat(health.facts()).isEmpty();
                 });
     }
@@ -66,22 +65,22 @@ final class EndpointFactsTest {
         });
         long now = System.nanoTime();
 
-        health.reported(false, false, false);
+        health.report(new HealthState.Reported(false, false, false, Hold.NONE));
         health.doubt(now + EndpointHealth.DOUBT_PAUSE_NANOS - 1);
         assertThat(checks).hasValue(1);
-        assertThat(health.hasStopped(now)).isFalse();
+        assertThat(health.liveness(now)).isEqualTo(Liveness.RUNNING);
 
         health.checkTimedOut(true, now);
-        assertThat(health.hasStopped(now + EjectionState.BUSY_NANOS - 1)).isFalse();
-        assertThat(health.hasStopped(now + EjectionState.BUSY_NANOS)).isTrue();
+        assertThat(health.liveness(now + EjectionState.BUSY_NANOS - 1)).isEqualTo(Liveness.RUNNING);
+        assertThat(health.liveness(now + EjectionState.BUSY_NANOS)).isEqualTo(Liveness.STOPPED);
     }
 
     @Test
     void aFactKeepsItsTimeWhileItHolds() {
         health.checked(new FailedCheck("GET / answered 500", Instant.EPOCH));
-        health.reported(false, true, false);
+        health.report(new HealthState.Reported(false, true, false, Hold.NONE));
         Instant since = health.facts().get(EndpointFact.DRAINING);
-        health.reported(true, true, false);
+        health.report(new HealthState.Reported(true, true, false, Hold.NONE));
 
         assertThat(health.facts())
                 .containsEntry(EndpointFact.DRAINING, since)
@@ -90,14 +89,14 @@ final class EndpointFactsTest {
 
     @Test
     void theOperatorAndTheMemberDrainAnEndpointIndependently() {
-        health.reported(false, true, true);
-        health.administered(AdminState.DRAINING);
+        health.report(new HealthState.Reported(false, true, true, Hold.NONE));
+        health.configure(HealthInputs.administered(AdminState.DRAINING));
 
-        health.reported(false, false, true);
+        health.report(new HealthState.Reported(false, false, true, Hold.NONE));
         assertThat(health.outOfService()).isTrue();
         assertThat(health.facts()).containsOnlyKeys(EndpointFact.DRAINING);
 
-        health.administered(AdminState.ENABLED);
+        health.configure(HealthInputs.administered(AdminState.ENABLED));
         assertThat(health.outOfService()).isFalse();
     }
 
@@ -105,11 +104,11 @@ final class EndpointFactsTest {
     void anEndpointThatWaitsIsFitToStepIn() {
         EndpointHealth waiting = new EndpointHealth();
 
-        waiting.waiting(true);
+        waiting.configure(new HealthState.Configured(false, false, AdminState.ENABLED, false, true, true));
         assertThat(waiting.facts()).containsOnlyKeys(EndpointFact.WAITING);
         assertThat(waiting.fit()).isTrue();
 
-        waiting.waiting(false);
+        waiting.configure(new HealthState.Configured(false, false, AdminState.ENABLED, false, false, true));
         assertThat(waiting.facts()).isEmpty();
     }
 }

@@ -11,6 +11,7 @@ import io.scrimplb.proxy.endpoint.EndpointKey;
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.endpoint.SlowStart;
 import io.scrimplb.proxy.health.EjectionReason;
+import io.scrimplb.proxy.health.HealthInputs;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.health.RetryBudget;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -87,7 +88,7 @@ final class AttemptTest {
     @Test
     void aRequestThatWaitedGetsAnEndpointThatIsNotFitIfThereIsNoOther() {
         Upstream upstream = upstream(queue, one);
-        one.state().health().member(true, false);
+        one.state().health().configure(HealthInputs.member(true, false));
         one.state().attemptBegun();
         waitsFor(upstream);
 
@@ -111,7 +112,7 @@ final class AttemptTest {
 
     @Test
     void aRequestWaitsForAFullEndpointAndDoesNotGoToOneThatIsNotFit() {
-        other.state().health().member(true, false);
+        other.state().health().configure(HealthInputs.member(true, false));
         one.state().attemptBegun();
         Upstream upstream = upstream(queue, one, other);
 
@@ -231,7 +232,7 @@ final class AttemptTest {
     void noGuessMovesASession(BalancePolicy policy) {
         Attempt later = secondRequest(policy);
         Endpoint own = Objects.requireNonNull(attempt.endpoint());
-        own.state().health().member(true, false);
+        own.state().health().configure(HealthInputs.member(true, false));
         own.state().health().ejection().eject(EjectionReason.SILENT, loop.now());
         own.state().slowStart(new SlowStart(loop.now(), Duration.ofHours(1).toNanos()));
 

@@ -1,0 +1,231 @@
+package io.scrimplb.proxy.health;
+
+import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.proxy.telemetry.EndpointFact;
+import java.time.Instant;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state machine that decides whether an endpoint is usable. Its inputs are the spec, the reports of the endpoint's member, and health
+ * checks. Each transition returns a new immutable state, whose facts and {@link Standing} are computed once. It has no thread and reads no
+ * clock; times in nanoseconds are values of {@link System#nanoTime()}.
+ */
+public final class HealthState {
+    static final HealthState INITIAL =
+            new HealthState(Configured.DEFAULT, Reported.DEFAULT, Check.PASSED, false, Map.of(), Instant.EPOCH);
+
+    /**
+     * What the current spec says about the endpoint.
+     *
+     * @param suspected whether the cluster suspects that the member has failed
+     * @param stopped whether the endpoint is only a placeholder for a stopped application
+     * @param waiting whether its version is kept from serving, which does not affect its standing
+     * @param ready false for a child load balancer that has no running endpoint
+     */
+    public record Configured(
+            boolean suspected, boolean leaving, AdminState admin, boolean stopped, boolean waiting, boolean ready) {
+        static final Configured DEFAULT = new Configured(false, false, AdminState.ENABLED, false, false, true);
+    }
+
+    /** What the endpoint's member last reported. A report takes effect sooner than a new spec. */
+    public record Reported(boolean leaving, boolean draining, boolean ready, Hold hold) {
+        static final Reported DEFAULT = new Reported(false, false, true, Hold.NONE);
+    }
+
+    /**
+     * What this proxy's health checks have found. Each component is null if it does not apply.
+     *
+     * @param dueNanos when the endpoint began to wait for its first result
+     * @param lateNanos when its checks began to fail only by timing out
+     */
+    private record Check(
+            @Nullable FailedCheck failure,
+            @Nullable Long dueNanos,
+            @Nullable Long lateNanos) {
+        static final Check PASSED = new Check(null, null, null);
+    }
+
+    /**
+     * Why an endpoint is unhealthy.
+     *
+     * @param reason what its last check found, such as {@code GET /healthz answered 500}
+     * @param since when it became unhealthy
+     */
+    public record FailedCheck(String reason, Instant since) {}
+
+    private final Configured configured;
+    private final Reported reported;
+    private final Check check;
+    private final boolean holdsAbandoned;
+
+    // Derived from the inputs above.
+    private final Map<EndpointFact, Instant> facts = new EnumMap<>(EndpointFact.class);
+    private final Hold hold;
+    private final Standing standing;
+
+    private HealthState(
+            Configured configured,
+            Reported reported,
+            Check check,
+            boolean holdsAbandoned,
+            Map<EndpointFact, Instant> earlierFacts,
+            Instant now) {
+        this.configured = configured;
+        this.reported = reported;
+        this.check = check;
+        this.holdsAbandoned = holdsAbandoned;
+        Hold wanted = configured.stopped() && reported.hold() == Hold.NONE ? Hold.SLEEPING : reported.hold();
+        this.hold = holdsAbandoned && wanted.isWorthWaiting() ? Hold.START_FAILED : wanted;
+        for (EndpointFact fact : EndpointFact.values()) {
+            if (derive(fact)) {
+                facts.put(fact, earlierFacts.getOrDefault(fact, now));
+            }
+        }
+        this.standing = deriveStanding();
+    }
+
+    private boolean derive(EndpointFact fact) {
+        return switch (fact) {
+            case SUSPECTED -> configured.suspected();
+            case LEAVING -> configured.leaving() || reported.leaving();
+            case DRAINING -> configured.admin() == AdminState.DRAINING || reported.draining();
+            case DISABLED -> configured.admin() == AdminState.DISABLED;
+            case HELD -> hold == Hold.PAUSED;
+            case SLEEPING -> hold == Hold.SLEEPING || hold == Hold.START_FAILED;
+            case UNHEALTHY -> !isReady() || failedCheck().isPresent();
+            case UNCHECKED -> check.dueNanos() != null && !isHeld();
+            case WAITING -> configured.waiting();
+            // Requests cause ejections, which EjectionState tracks.
+            case EJECTED -> false;
+        };
+    }
+
+    private Standing deriveStanding() {
+        if (isOutOfService() || isHeld()) {
+            return Standing.EXCLUDED;
+        }
+        if (has(EndpointFact.UNHEALTHY)) {
+            return Standing.UNHEALTHY;
+        }
+        if (has(EndpointFact.UNCHECKED)) {
+            return Standing.UNCHECKED;
+        }
+        return has(EndpointFact.SUSPECTED) || has(EndpointFact.LEAVING) ? Standing.DOUBTED : Standing.FIT;
+    }
+
+    // ---- Transitions
+
+    HealthState with(Configured next, Instant now) {
+        return next.equals(configured)
+                ? this
+                : afterHold(new HealthState(next, reported, check, holdsAbandoned, facts, now), now);
+    }
+
+    HealthState with(Reported next, Instant now) {
+        return next.equals(reported)
+                ? this
+                : afterHold(new HealthState(configured, next, check, holdsAbandoned, facts, now), now);
+    }
+
+    /** Forgets the checks when a hold begins or ends, because a member releases an application only after it has seen it work. */
+    private HealthState afterHold(HealthState next, Instant now) {
+        return next.isHeld() == isHeld() ? next : next.with(Check.PASSED, now);
+    }
+
+    HealthState withHoldsAbandoned(Instant now) {
+        return new HealthState(configured, reported, check, true, facts, now);
+    }
+
+    HealthState withCheckDue(long nowNanos, Instant now) {
+        return check.dueNanos() != null ? this : with(new Check(check.failure(), nowNanos, check.lateNanos()), now);
+    }
+
+    HealthState withCheckResult(@Nullable FailedCheck failure, Instant now) {
+        return with(new Check(failure, null, check.lateNanos()), failure == null ? now : failure.since());
+    }
+
+    HealthState withCheckTimedOut(boolean timedOut, long nowNanos, Instant now) {
+        boolean unchanged = timedOut == (check.lateNanos() != null);
+        return unchanged ? this : with(new Check(check.failure(), check.dueNanos(), timedOut ? nowNanos : null), now);
+    }
+
+    private HealthState with(Check next, Instant now) {
+        HealthState result = new HealthState(configured, reported, next, holdsAbandoned, facts, now);
+        // There may be 100,000 endpoints, so those that are fit share one instance.
+        return result.facts.isEmpty() && next.lateNanos() == null && !holdsAbandoned ? INITIAL : result;
+    }
+
+    // ---- Results
+
+    /** Returns the standing that the endpoint has while it is not ejected. */
+    Standing standing() {
+        return standing;
+    }
+
+    /**
+     * Returns whether the application is still running.
+     *
+     * @param dead whether requests get no responses at all
+     * @param checkedHere whether this proxy runs health checks for the endpoint
+     */
+    Liveness liveness(boolean dead, boolean checkedHere, long nowNanos) {
+        if (standing == Standing.FIT && !dead) {
+            return Liveness.RUNNING;
+        }
+        if (isOutOfService()) {
+            return Liveness.STOPPED;
+        }
+        boolean failing = has(EndpointFact.UNHEALTHY) && !(checkedHere && mayBeBusy(nowNanos));
+        if (isHeld() ? !isReady() : failing || dead) {
+            return isReady() ? Liveness.DOWN : Liveness.STOPPED;
+        }
+        return has(EndpointFact.LEAVING) ? Liveness.LEAVING : Liveness.RUNNING;
+    }
+
+    /** A check may be queued behind a long request to a single worker. A member does not report why its own check fails. */
+    private boolean mayBeBusy(long nowNanos) {
+        Long lateNanos = check.lateNanos();
+        return configured.ready()
+                && (lateNanos == null ? check.failure() == null : nowNanos - lateNanos < EjectionState.BUSY_NANOS);
+    }
+
+    private boolean isReady() {
+        return configured.ready() && reported.ready();
+    }
+
+    boolean isReportedReady() {
+        return reported.ready();
+    }
+
+    boolean has(EndpointFact fact) {
+        return facts.containsKey(fact);
+    }
+
+    Map<EndpointFact, Instant> copyFacts() {
+        return new EnumMap<>(facts);
+    }
+
+    Hold hold() {
+        return hold;
+    }
+
+    boolean isHeld() {
+        return hold != Hold.NONE;
+    }
+
+    boolean isOutOfService() {
+        return has(EndpointFact.DRAINING) || has(EndpointFact.DISABLED);
+    }
+
+    Optional<FailedCheck> failedCheck() {
+        return isHeld() ? Optional.empty() : Optional.ofNullable(check.failure());
+    }
+
+    boolean becameUncheckedAfter(long nanos) {
+        Long dueNanos = check.dueNanos();
+        return dueNanos != null && dueNanos - nanos > 0;
+    }
+}
