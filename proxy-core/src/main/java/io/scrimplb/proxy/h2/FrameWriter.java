@@ -13,7 +13,7 @@ import io.netty.handler.codec.http2.Http2FrameWriter;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2HeadersEncoder;
 import io.netty.handler.codec.http2.Http2Settings;
-import io.netty.util.collection.CharObjectMap;
+import io.scrimplb.proxy.transport.Http2Frames;
 
 /**
  * Writes frames (RFC 9113, 6) into a connection's {@link FrameOutput}, without an object or a socket write per frame. A frame
@@ -42,7 +42,8 @@ final class FrameWriter implements Http2FrameWriter, Http2FrameWriter.Configurat
                 int size = Math.min(left, maxFrameSize);
                 left -= size;
                 ByteBuf to = out.reserve(FrameInput.HEADER_BYTES + size);
-                header(to, size, Http2FrameTypes.DATA, endStream && left == 0 ? Http2Flags.END_STREAM : 0, streamId);
+                Http2Frames.begin(
+                        to, size, Http2FrameTypes.DATA, endStream && left == 0 ? Http2Flags.END_STREAM : 0, streamId);
                 to.writeBytes(data, size);
                 out.dataWritten(streamId, size);
             } while (left > 0);
@@ -60,40 +61,12 @@ final class FrameWriter implements Http2FrameWriter, Http2FrameWriter.Configurat
             int padding,
             boolean endStream,
             ChannelPromise promise) {
-        ByteBuf to = out.reserve(FrameInput.HEADER_BYTES);
-        int start = to.writerIndex();
-        int flags = endStream ? Http2Flags.END_STREAM : 0;
-        header(to, 0, Http2FrameTypes.HEADERS, flags | Http2Flags.END_HEADERS, streamId);
         try {
-            encoder.encodeHeaders(streamId, headers, to);
+            Http2Frames.headers(buffer(), encoder, streamId, headers, endStream);
         } catch (Http2Exception e) {
-            to.writerIndex(start);
             return promise.setFailure(e);
         }
-        int size = to.writerIndex() - start - FrameInput.HEADER_BYTES;
-        if (size <= maxFrameSize) {
-            to.setMedium(start, size);
-        } else {
-            split(to, start, size, flags, streamId);
-        }
         return promise.setSuccess();
-    }
-
-    /** Splits a HEADERS frame that is too long into a HEADERS frame and CONTINUATION frames (RFC 9113, 6.10). */
-    private void split(ByteBuf to, int start, int size, int flags, int streamId) {
-        byte[] block = new byte[size];
-        to.getBytes(start + FrameInput.HEADER_BYTES, block);
-        to.writerIndex(start);
-        for (int at = 0; at < size; at += maxFrameSize) {
-            int part = Math.min(maxFrameSize, size - at);
-            int last = at + part == size ? Http2Flags.END_HEADERS : 0;
-            if (at == 0) {
-                header(to, part, Http2FrameTypes.HEADERS, flags | last, streamId);
-            } else {
-                header(to, part, Http2FrameTypes.CONTINUATION, last, streamId);
-            }
-            to.writeBytes(block, at, part);
-        }
     }
 
     @Override
@@ -113,29 +86,25 @@ final class FrameWriter implements Http2FrameWriter, Http2FrameWriter.Configurat
     @Override
     public ChannelFuture writeRstStream(
             ChannelHandlerContext ctx, int streamId, long errorCode, ChannelPromise promise) {
-        frame(4, Http2FrameTypes.RST_STREAM, 0, streamId).writeInt((int) errorCode);
+        Http2Frames.reset(buffer(), streamId, errorCode);
         return promise.setSuccess();
     }
 
     @Override
     public ChannelFuture writeSettings(ChannelHandlerContext ctx, Http2Settings settings, ChannelPromise promise) {
-        ByteBuf to = frame(6 * settings.size(), Http2FrameTypes.SETTINGS, 0, 0);
-        for (CharObjectMap.PrimitiveEntry<Long> entry : settings.entries()) {
-            to.writeShort(entry.key());
-            to.writeInt(entry.value().intValue());
-        }
+        Http2Frames.settings(buffer(), settings);
         return promise.setSuccess();
     }
 
     @Override
     public ChannelFuture writeSettingsAck(ChannelHandlerContext ctx, ChannelPromise promise) {
-        frame(0, Http2FrameTypes.SETTINGS, Http2Flags.ACK, 0);
+        Http2Frames.settingsAck(buffer());
         return promise.setSuccess();
     }
 
     @Override
     public ChannelFuture writePing(ChannelHandlerContext ctx, boolean ack, long data, ChannelPromise promise) {
-        frame(8, Http2FrameTypes.PING, ack ? Http2Flags.ACK : 0, 0).writeLong(data);
+        Http2Frames.ping(buffer(), ack, data);
         return promise.setSuccess();
     }
 
@@ -143,10 +112,7 @@ final class FrameWriter implements Http2FrameWriter, Http2FrameWriter.Configurat
     public ChannelFuture writeGoAway(
             ChannelHandlerContext ctx, int lastStreamId, long errorCode, ByteBuf debugData, ChannelPromise promise) {
         try {
-            frame(8 + debugData.readableBytes(), Http2FrameTypes.GO_AWAY, 0, 0)
-                    .writeInt(lastStreamId)
-                    .writeInt((int) errorCode)
-                    .writeBytes(debugData);
+            Http2Frames.goAway(buffer(), lastStreamId, errorCode, debugData);
         } finally {
             debugData.release();
         }
@@ -156,7 +122,7 @@ final class FrameWriter implements Http2FrameWriter, Http2FrameWriter.Configurat
     @Override
     public ChannelFuture writeWindowUpdate(
             ChannelHandlerContext ctx, int streamId, int windowSizeIncrement, ChannelPromise promise) {
-        frame(4, Http2FrameTypes.WINDOW_UPDATE, 0, streamId).writeInt(windowSizeIncrement);
+        Http2Frames.windowUpdate(buffer(), streamId, windowSizeIncrement);
         return promise.setSuccess();
     }
 
@@ -195,14 +161,9 @@ final class FrameWriter implements Http2FrameWriter, Http2FrameWriter.Configurat
         throw new UnsupportedOperationException();
     }
 
-    private ByteBuf frame(int size, byte type, int flags, int streamId) {
-        ByteBuf to = out.reserve(FrameInput.HEADER_BYTES + size);
-        header(to, size, type, flags, streamId);
-        return to;
-    }
-
-    private static void header(ByteBuf to, int size, byte type, int flags, int streamId) {
-        to.writeMedium(size).writeByte(type).writeByte(flags).writeInt(streamId);
+    /** Returns the buffer for a frame without data. It grows as needed. */
+    private ByteBuf buffer() {
+        return out.reserve(FrameInput.HEADER_BYTES);
     }
 
     @Override

@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * A client's HTTP/2 connection. Each request is a stream. The connection ends when it was idle for too long, when its listener
  * is closed, or when the client breaks a rule of the protocol.
  */
-public final class H2ClientConnection extends H2Connection<H2ClientStream> implements FairReads.Reader {
+public final class H2ClientConnection extends H2Connection<H2ClientStream>
+        implements MultiplexedStream.Connection, FairReads.Reader {
     private static final Logger log = LoggerFactory.getLogger(H2ClientConnection.class);
 
     private final ListenerHandle listener;
@@ -330,8 +331,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
         }
     }
 
-    /** A stream is about to send the head of an application's response. */
-    void answered() {
+    @Override
+    public void answered() {
         usefulness++;
         if (drains() && timing.precedesResponse(codec().connection().numActiveStreams())) {
             beginShutdown();
@@ -349,7 +350,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
         return timing;
     }
 
-    ListenerHandle listener() {
+    @Override
+    public ListenerHandle listener() {
         return listener;
     }
 
@@ -357,12 +359,13 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
         return tls != null;
     }
 
-    @Nullable
-    RequestPacer pacer() {
+    @Override
+    public @Nullable RequestPacer pacer() {
         return pacer;
     }
 
-    ClientPeer peer() {
+    @Override
+    public ClientPeer peer() {
         ClientPeer known = peer;
         if (known == null) {
             known = ClientPeer.of(context().channel(), tls);
@@ -472,7 +475,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
     }
 
     /** Closes the connection after the requests that the client has begun. */
-    void beginShutdown() {
+    @Override
+    public void beginShutdown() {
         if (isOpen() && !shutdown.hasBegun()) {
             shutdown.begin(codec(), context(), h2().loop().now());
         }

@@ -7,94 +7,73 @@ import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.scrimplb.proxy.exchange.ClientPeer;
-import io.scrimplb.proxy.exchange.ClientStream;
 import io.scrimplb.proxy.exchange.EndpointStream;
 import io.scrimplb.proxy.exchange.Exchange;
-import io.scrimplb.proxy.exchange.ExchangeResources;
-import io.scrimplb.proxy.exchange.RequestFacts;
 import io.scrimplb.proxy.exchange.UpgradedExchange;
+import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.LocalReply;
-import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.ResponseHead;
-import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.transport.ByteRelay;
 import io.scrimplb.proxy.transport.Footprint;
-import io.scrimplb.proxy.transport.RequestPacer;
-import io.scrimplb.proxy.transport.Sweepable;
 import java.net.InetAddress;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** One stream of a client's connection: a request and its response. */
-final class H2ClientStream implements ClientStream, H2Stream {
+/** An HTTP/2 stream of a client. It can also carry a WebSocket (RFC 8441). */
+final class H2ClientStream extends MultiplexedStream implements H2Stream {
     private final H2ClientConnection connection;
     private final Http2Stream stream;
     private final StreamInput input;
-    private final BodyDiscarder unwanted = new BodyDiscarder();
     private final StreamOutput output;
-    private final StreamReplies replies;
-    private @Nullable Exchange exchange;
     private @Nullable UpgradedStream upgrade;
     private byte @Nullable [] webSocketKey;
-    private long begunNanos;
-    private boolean grpc;
     private boolean reset;
     private boolean closed;
 
     H2ClientStream(H2ClientConnection connection, Http2Stream stream) {
+        super(connection, connection.h2(), false);
         this.connection = connection;
         this.stream = stream;
         this.input = new StreamInput(connection, stream, true);
         this.output = new StreamOutput(connection, stream);
-        this.replies = new StreamReplies(connection, output);
     }
 
     // ---- the request
 
     /** The head of the request came. */
     void request(FieldSection fields, boolean endsStream) throws Http2Exception {
-        ExchangeResources exchanges = connection.h2().exchanges();
-        long now = connection.h2().loop().now();
+
         input.head(fields.length, endsStream);
-        begunNanos = now;
         grpc = !endsStream && Grpc.isCall(fields);
         if (fields.overflown()) {
-            replies.refuse(this, LocalReply.HEAD_TOO_LARGE, false, true);
+            refuse(LocalReply.HEAD_TOO_LARGE);
             return;
         }
-        RequestTranslator requests = connection.h2().requestTranslator();
+        RequestTranslator requests = resources.requestTranslator();
         String fault = requests.translate(fields, connection.secure(), endsStream);
         if (fault != null) {
-            replies.malformed(this, fault);
+            recordMalformed(fault);
             throw malformed(fault);
         }
-        RequestHead head = exchanges.requestHead();
         LocalReply refusal = requests.refusal();
-        if (refusal == null) {
-            refusal = head.parse(
-                    requests.form().array(),
-                    requests.form().length(),
-                    connection.snapshot().limits());
-        } else {
-            head.begin();
-        }
         if (refusal != null) {
-            replies.refuse(this, refusal, head.complete && head.prefersJson(), !head.methodIs("HEAD"));
+            refuse(refusal);
             return;
         }
-        head.http2 = true;
+        RequestHead head = parse(requests.form().array(), requests.form().length());
+        if (head == null) {
+            return;
+        }
         connection.timing().identify(head);
         webSocketKey = requests.webSocketKey();
         // What follows an extended CONNECT is not a body.
         head.endsStream = endsStream || webSocketKey != null;
         input.expect(requests.contentLength());
-        Exchange begun = exchanges.takeExchange();
-        exchange = begun;
-        begun.begin(this, head, Unpooled.EMPTY_BUFFER, now);
+        exchange = resources.exchanges().takeExchange();
+        exchange.begin(this, head, Unpooled.EMPTY_BUFFER, begunNanos);
     }
 
     /** The trailer came, which ends the request. */
@@ -117,7 +96,7 @@ final class H2ClientStream implements ClientStream, H2Stream {
     public int data(ByteBuf data, int padding, boolean endsStream) throws Http2Exception {
         int size = data.readableBytes();
         if (unwanted.begun()) {
-            unwanted.add(size, connection.h2().loop().now());
+            unwanted.add(size, now());
             endUnwanted();
             return size + padding;
         }
@@ -179,7 +158,7 @@ final class H2ClientStream implements ClientStream, H2Stream {
 
     @Override
     public void interim(ResponseHead head) {
-        output.fields(connection.h2().responseEncoder().head(head, null), false);
+        output.fields(resources.responseEncoder().head(head, null), false);
     }
 
     /** The client would take a normal response for an upgraded connection (RFC 8441, 5). */
@@ -189,11 +168,8 @@ final class H2ClientStream implements ClientStream, H2Stream {
     }
 
     @Override
-    public void responseHead(ResponseHead head, RequestFacts facts, MessageBody body, boolean mayPersist) {
-        connection.answered();
-        body.contentOf(head, facts.isHead);
-        body.editTrailers(facts.responseEdits());
-        output.fields(connection.h2().responseEncoder().head(head, facts.responseEdits()), body.done());
+    protected void writeHead(ResponseHead head, @Nullable HeaderEdits edits, boolean last) {
+        output.fields(resources.responseEncoder().head(head, edits), last);
     }
 
     @Override
@@ -209,18 +185,8 @@ final class H2ClientStream implements ClientStream, H2Stream {
         if (trailers.length == 0) {
             responseBody(Unpooled.EMPTY_BUFFER, true);
         } else {
-            output.fields(connection.h2().responseEncoder().trailer(trailers), true);
+            output.fields(resources.responseEncoder().trailer(trailers), true);
         }
-    }
-
-    @Override
-    public void reply(LocalReply reply, RequestFacts facts, boolean mayPersist) {
-        replies.send(grpc ? Grpc.reply(reply) : reply, facts.prefersJson, facts.requestId(), !facts.isHead);
-    }
-
-    @Override
-    public void refuseNewStreams() {
-        connection.beginShutdown();
     }
 
     @Override
@@ -258,17 +224,17 @@ final class H2ClientStream implements ClientStream, H2Stream {
     /** The response is complete. */
     void localEnded() {
         if (!input.hasEnded()) {
-            unwanted.begin(connection.h2().loop().now());
+            unwanted.begin(now());
         }
     }
 
     /** Whether a reset by the client is no rapid reset, because it has waited for an answer, or for some time. */
     boolean mayBeCancelled() {
-        return stream.isHeadersSent() || connection.h2().loop().now() - begunNanos >= AbuseGuard.PATIENT_NANOS;
+        return stream.isHeadersSent() || now() - begunNanos >= AbuseGuard.PATIENT_NANOS;
     }
 
     private void endUnwanted() {
-        if (unwanted.over(connection.h2().loop().now())) {
+        if (unwanted.over(now())) {
             connection.codec().reset(stream, Http2Error.NO_ERROR);
         }
     }
@@ -295,7 +261,7 @@ final class H2ClientStream implements ClientStream, H2Stream {
             return;
         }
         closed = true;
-        connection.h2().loop().memory().charge(-Footprint.STREAM);
+        resources.loop().memory().charge(-Footprint.STREAM);
         connection.keepProgress(forwardedBytes(), output.queuedBytes() + input.size());
         output.close();
         input.close();
@@ -303,7 +269,7 @@ final class H2ClientStream implements ClientStream, H2Stream {
             connection.codec().guard().served();
         }
         long patience = reset ? AbuseGuard.PATIENT_NANOS : AbandonedStreams.PATIENT_NANOS;
-        if (!stream.isHeadersSent() && connection.h2().loop().now() - begunNanos < patience) {
+        if (!stream.isHeadersSent() && now() - begunNanos < patience) {
             connection.abandoned();
         }
         Exchange current = exchange;
@@ -325,21 +291,6 @@ final class H2ClientStream implements ClientStream, H2Stream {
     }
 
     @Override
-    public void exchangeEnded(boolean requestRead) {
-        output.finishing(connection.h2().loop().now());
-    }
-
-    @Override
-    public void cut(boolean clientStalls) {
-        if (grpc && !clientStalls) {
-            responseEnd(Grpc.lostTrailers());
-            exchangeEnded(false);
-        } else {
-            reset(clientStalls ? Http2Error.CANCEL : Http2Error.INTERNAL_ERROR);
-        }
-    }
-
-    @Override
     public void upgraded(
             ResponseHead head, UpgradedExchange joined, EndpointStream endpoint, ByteBuf afterHead, long idleNanos) {
         exchange = null;
@@ -352,9 +303,8 @@ final class H2ClientStream implements ClientStream, H2Stream {
             return;
         }
         connection.answered();
-        output.fields(connection.h2().responseEncoder().upgrade(head), false);
-        UpgradedStream through = new UpgradedStream(
-                this, joined, endpoint.detach(), connection.h2().loop(), idleNanos);
+        output.fields(resources.responseEncoder().upgrade(head), false);
+        UpgradedStream through = new UpgradedStream(this, joined, endpoint.detach(), resources.loop(), idleNanos);
         upgrade = through;
         through.start(afterHead);
         input.drain(through);
@@ -371,14 +321,6 @@ final class H2ClientStream implements ClientStream, H2Stream {
     /** Bytes of heap that the stream takes, with its exchange. */
     long heapBytes() {
         return Footprint.STREAM + input.trailers().length + atEndpoint(Exchange::heapBytes, UpgradedStream::heapBytes);
-    }
-
-    /** The connection is about to close to keep the memory budget. */
-    void evict() {
-        Exchange current = exchange;
-        if (current != null) {
-            current.evict();
-        }
     }
 
     /** Bytes of memory that this stream holds beyond its waiting data: unused parts of buffers, and what is at its endpoint. */
@@ -401,18 +343,18 @@ final class H2ClientStream implements ClientStream, H2Stream {
         return through == null ? 0 : ofUpgrade.applyAsLong(through);
     }
 
-    void forEachEndpoint(Consumer<Channel> action) {
-        if (exchange != null) {
-            exchange.forEachEndpoint(action);
-        } else if (upgrade != null) {
+    @Override
+    public void forEachEndpoint(Consumer<Channel> action) {
+        super.forEachEndpoint(action);
+        if (upgrade != null) {
             action.accept(upgrade.endpoint());
         }
     }
 
-    void endForwarded(Predicate<InetAddress> banned) {
-        if (exchange != null) {
-            exchange.endForwarded(banned);
-        } else if (upgrade != null) {
+    @Override
+    public void endForwarded(Predicate<InetAddress> banned) {
+        super.endForwarded(banned);
+        if (upgrade != null) {
             upgrade.endForwarded(banned);
         }
     }
@@ -426,7 +368,7 @@ final class H2ClientStream implements ClientStream, H2Stream {
             through.sweep(nowNanos);
         } else if (unwanted.begun()) {
             endUnwanted();
-        } else if (output.stalls(nowNanos, connection.snapshot().deadlines())) {
+        } else if (stalls(nowNanos)) {
             reset(Http2Error.CANCEL);
         }
     }
@@ -436,26 +378,6 @@ final class H2ClientStream implements ClientStream, H2Stream {
     @Override
     public long pendingMark() {
         return output.pendingMark();
-    }
-
-    @Override
-    public ListenerHandle listener() {
-        return connection.listener();
-    }
-
-    @Override
-    public @Nullable RequestPacer pacer() {
-        return connection.pacer();
-    }
-
-    @Override
-    public Sweepable holder() {
-        return connection;
-    }
-
-    @Override
-    public ClientPeer peer() {
-        return connection.peer();
     }
 
     @Override

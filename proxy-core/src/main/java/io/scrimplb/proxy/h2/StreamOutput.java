@@ -3,10 +3,7 @@ package io.scrimplb.proxy.h2;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.transport.LingeringClose;
-import io.scrimplb.proxy.transport.MinimumRate;
-import io.scrimplb.proxy.transport.StallTimer;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
@@ -27,8 +24,6 @@ final class StreamOutput {
 
     private long bytesOut;
     private long writtenBytes;
-    private final StallTimer finish = new StallTimer();
-    private final MinimumRate rate = new MinimumRate();
 
     StreamOutput(H2Connection<?> connection, Http2Stream stream) {
         this.connection = connection;
@@ -153,20 +148,6 @@ final class StreamOutput {
                 + (waitsForSocket
                         ? LingeringClose.pendingMark(connection.context().channel())
                         : 0);
-    }
-
-    /** The response is written. The client may read the rest slowly, as long as it reads something. */
-    void finishing(long nowNanos) {
-        finish.restart(nowNanos);
-        rate.restart();
-    }
-
-    /** Whether the client reads the rest too slowly, or has stopped. */
-    boolean stalls(long nowNanos, Snapshot.Deadlines deadlines) {
-        return finish.still(pendingMark(), nowNanos) > deadlines.clientIdle()
-                || (deadlines.minBytesPerSecond() > 0
-                        && rate.isTooSlow(
-                                writtenBytes, deadlines.minBytesPerSecond(), deadlines.rateGrace(), nowNanos));
     }
 
     /** Number of bytes of data that have left. */

@@ -23,6 +23,7 @@ import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.proxy.exchange.ClientPeer;
 import io.scrimplb.proxy.h2.H2Limits;
 import io.scrimplb.proxy.h2.H2Resources;
+import io.scrimplb.proxy.h2.MultiplexedStream;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.routing.Snapshot;
@@ -55,7 +56,8 @@ import org.slf4j.LoggerFactory;
  * <p>The client keeps the address that it has proved in the handshake. If it moves to another one, it is asked to make a new connection for
  * further requests, so that {@code allow}, bans and limits judge them rightly.
  */
-final class H3ClientConnection extends SweepableHandler implements NativeMemoryGuard.Suspect {
+final class H3ClientConnection extends SweepableHandler
+        implements MultiplexedStream.Connection, NativeMemoryGuard.Suspect {
     /** Unidirectional streams in the life of a connection. A client needs three, and Netty keeps each. */
     static final int MAX_UNIDIRECTIONAL_STREAMS = 16;
 
@@ -206,7 +208,7 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
             addresses.add(path.remote().getAddress());
         } else if (event instanceof QuicPathEvent.PeerMigrated moved
                 && (++moves >= MAX_MOVES || !moved.remote().getAddress().equals(peer.inet()))) {
-            goAway();
+            beginShutdown();
         }
     }
 
@@ -247,16 +249,18 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
         return resources.exchanges().context();
     }
 
-    ListenerHandle listener() {
+    @Override
+    public ListenerHandle listener() {
         return port.listener();
     }
 
-    @Nullable
-    RequestPacer pacer() {
+    @Override
+    public @Nullable RequestPacer pacer() {
         return pacer;
     }
 
-    ClientPeer peer() {
+    @Override
+    public ClientPeer peer() {
         return peer;
     }
 
@@ -271,11 +275,11 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
         listener().counters().sent(loop.index(), bytes);
     }
 
-    /** A stream is about to send the head of an application's response. */
-    void answered() {
+    @Override
+    public void answered() {
         usefulness++;
         if (port.drains() && timing.precedesResponse(streams.size())) {
-            goAway();
+            beginShutdown();
         }
     }
 
@@ -295,7 +299,8 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
     }
 
     /** Asks the client to use another connection for further requests. Those that are on their way are still served. */
-    void goAway() {
+    @Override
+    public void beginShutdown() {
         if (!goingAway && established && !closed) {
             goingAway = true;
             goAwayNanos = loop.now();
@@ -342,12 +347,12 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
         if (streams.isEmpty()
                 && (nowNanos - idleSinceNanos > (QuicSocket.hasRoom(loop) ? deadlines.clientIdle() : CROWDED_IDLE_NANOS)
                         || progress.unreadBytes() > H2Limits.CONNECTION_WINDOW_BYTES)) {
-            goAway();
+            beginShutdown();
         }
         // Waiting uploads may have used up the connection's window, and then no further request can arrive.
         if (streams.stream().anyMatch(H3ClientStream::uploadWaits)
                 && unexplainedBytes() >= QuicSocket.ASSURED_WINDOW_BYTES) {
-            goAway();
+            beginShutdown();
         }
         if (goingAway && firstRefusedId == ALL_STREAMS && nowNanos - goAwayNanos > progress.reactionNanos()) {
             firstRefusedId = nextStreamId;
@@ -379,7 +384,7 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
     public void drain() {
         long idleNanos = streams.isEmpty() ? loop.now() - idleSinceNanos : 0;
         if (port.drains() && timing.isOverdue(context(), nextStreamId > 0, idleNanos, loop.now())) {
-            goAway();
+            beginShutdown();
         }
     }
 
@@ -502,7 +507,7 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
                 H3ClientStream begun = new H3ClientStream(H3ClientConnection.this, stream);
                 streams.add(begun);
                 ChannelPipeline pipeline = stream.pipeline().addFirst(begun.output());
-                pipeline.addBefore(pipeline.context(LAST).name(), null, begun);
+                pipeline.addBefore(pipeline.context(LAST).name(), null, begun.new Frames());
             } else {
                 loop.memory().charge(-Footprint.QUIC_STREAM);
                 H3StreamOutput.reset(stream, Http3ErrorCode.H3_REQUEST_REJECTED);

@@ -3,12 +3,12 @@ package io.scrimplb.proxy.h3;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownReadComplete;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http3.Http3DataFrame;
 import io.netty.handler.codec.http3.Http3ErrorCode;
 import io.netty.handler.codec.http3.Http3Exception;
@@ -18,79 +18,55 @@ import io.netty.handler.codec.quic.QuicException;
 import io.netty.handler.codec.quic.QuicStreamChannel;
 import io.netty.util.AsciiString;
 import io.netty.util.ReferenceCountUtil;
-import io.scrimplb.proxy.exchange.ClientPeer;
-import io.scrimplb.proxy.exchange.ClientStream;
 import io.scrimplb.proxy.exchange.EndpointStream;
 import io.scrimplb.proxy.exchange.Exchange;
-import io.scrimplb.proxy.exchange.ExchangeRecord;
-import io.scrimplb.proxy.exchange.RequestFacts;
 import io.scrimplb.proxy.exchange.UpgradedExchange;
 import io.scrimplb.proxy.h2.AbandonedStreams;
-import io.scrimplb.proxy.h2.BodyDiscarder;
 import io.scrimplb.proxy.h2.FieldSection;
 import io.scrimplb.proxy.h2.Grpc;
-import io.scrimplb.proxy.h2.H2Resources;
+import io.scrimplb.proxy.h2.MultiplexedStream;
 import io.scrimplb.proxy.h2.RequestTranslator;
-import io.scrimplb.proxy.h2.ResponseFields;
+import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.MalformedBodyException;
-import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.ResponseHead;
-import io.scrimplb.proxy.routing.ListenerHandle;
-import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.transport.Footprint;
-import io.scrimplb.proxy.transport.RequestPacer;
-import io.scrimplb.proxy.transport.Sweepable;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.util.Arrays;
-import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** One stream of a client's connection: a request and its response. The last handler of that stream; runs on its event loop. */
-final class H3ClientStream extends ChannelInboundHandlerAdapter implements ClientStream {
-    private static final String PROTOCOL = "HTTP/3.0";
+/** An HTTP/3 stream of a client. */
+final class H3ClientStream extends MultiplexedStream {
 
     private final H3ClientConnection connection;
-    private final H2Resources resources;
     private final QuicStreamChannel stream;
     private final H3StreamInput input;
     private final H3StreamOutput output;
-    private final BodyDiscarder unwanted = new BodyDiscarder();
-    private final long begunNanos;
 
     /** The head in HTTP/1.1 form, until it is known whether a body follows. */
     private byte @Nullable [] waitingHead;
 
-    private @Nullable Exchange exchange;
-
     private boolean headCame;
     private boolean likelyBodiless;
-    private boolean grpc;
 
+    private boolean wantsTrailers;
     private boolean responded;
 
     private boolean closed;
 
     H3ClientStream(H3ClientConnection connection, QuicStreamChannel stream) {
+        super(connection, connection.resources(), true);
         this.connection = connection;
-        this.resources = connection.resources();
         this.stream = stream;
         this.input = new H3StreamInput(resources.loop(), stream);
         this.output = new H3StreamOutput(connection, this, stream);
-        this.begunNanos = now();
     }
 
     H3StreamOutput output() {
         return output;
-    }
-
-    private long now() {
-        return resources.loop().now();
     }
 
     // ---- The request
@@ -101,36 +77,8 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
         connection.received(bytes.readableBytes());
     }
 
-    @Override
-    public void channelRead(ChannelHandlerContext ctx, Object frame) {
-        input.decoded();
-        try {
-            if (closed) {
-                return;
-            }
-            if (frame instanceof Http3DataFrame data) {
-                begin();
-                unwanted.add(exchange == null ? data.content().readableBytes() : 0, now());
-                input.data(data.content());
-            } else if (frame instanceof Http3HeadersFrame fields && !headCame) {
-                request(section(fields));
-            } else if (frame instanceof Http3HeadersFrame fields
-                    && fields.headers().contains(HttpHeaderNames.CONTENT_LENGTH)) {
-                // Netty's codec would check the body against this length instead of that in the head.
-                malformed("a content-length in the trailer");
-            } else if (frame instanceof Http3HeadersFrame fields) {
-                begin();
-                input.trailers(section(fields).trailerLines());
-            }
-        } catch (MalformedBodyException e) {
-            malformed(String.valueOf(e.getMessage()));
-        } finally {
-            ReferenceCountUtil.release(frame);
-        }
-    }
-
     private FieldSection section(Http3HeadersFrame frame) {
-        LimitSpec limits = connection.context().snapshot().limits();
+        LimitSpec limits = snapshot().limits();
         FieldSection section = resources.section();
         section.begin(limits.headerBytes(), limits.headerCount());
         frame.headers().forEach(field -> section.add(field.getKey(), field.getValue()));
@@ -142,7 +90,7 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
     private void request(FieldSection fields) {
         headCame = true;
         if (fields.overflown()) {
-            refuse(LocalReply.HEAD_TOO_LARGE, false, true);
+            refuse(LocalReply.HEAD_TOO_LARGE);
             return;
         }
         RequestTranslator requests = resources.requestTranslator();
@@ -152,7 +100,7 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
             // Our SETTINGS do not offer extended CONNECT, so browsers open WebSockets by TCP.
             malformed(fault == null ? "an extended CONNECT" : fault);
         } else if (refusal != null) {
-            refuse(refusal, false, true);
+            refuse(refusal);
         } else {
             grpc = Grpc.isCall(fields);
             likelyBodiless &= requests.contentLength() == HeaderLines.NO_LENGTH;
@@ -169,50 +117,16 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
         }
         waitingHead = null;
         resources.loop().memory().charge(-form.length);
-        RequestHead head = resources.exchanges().requestHead();
-        LocalReply refusal =
-                head.parse(form, form.length, connection.context().snapshot().limits());
-        if (refusal != null) {
-            refuse(refusal, head.complete && head.prefersJson(), !head.methodIs("HEAD"));
+        RequestHead head = parse(form, form.length);
+        if (head == null) {
             return;
         }
-        head.http2 = true;
-        head.http3 = true;
+        wantsTrailers = head.wantsTrailers;
         head.endsStream = input.hasEnded();
         Exchange begun = resources.exchanges().takeExchange();
         exchange = begun;
         input.forwardTo(begun);
         begun.begin(this, head, Unpooled.EMPTY_BUFFER, begunNanos);
-    }
-
-    @Override
-    public void channelReadComplete(ChannelHandlerContext ctx) {
-        // If the client has ended its part, that is told next.
-        if (!likelyBodiless && !stream.isInputShutdown()) {
-            begin();
-        }
-        input.flushSoon();
-    }
-
-    /** Netty's codec passes this event on only if the body has its announced length. */
-    @Override
-    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-        if (event != ChannelInputShutdownReadComplete.INSTANCE || closed) {
-            return;
-        }
-        if (QuicInternals.isInsideFrame(stream)) {
-            malformed("a frame that is cut off");
-            return;
-        }
-        input.end();
-        if (!headCame) {
-            close(Http3ErrorCode.H3_REQUEST_INCOMPLETE);
-            return;
-        }
-        begin();
-        input.advance();
-        input.flush();
-        closeIfDone();
     }
 
     /** Whether the stream is not read, because the endpoint takes no more of the body. */
@@ -225,33 +139,9 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
         input.advance();
     }
 
-    @Override
-    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        if (cause instanceof IOException || cause instanceof QuicException) {
-            gone();
-        } else if (cause instanceof Http3Exception
-                || cause instanceof Http3HeadersValidationException
-                || cause instanceof DecoderException
-                || cause instanceof IllegalArgumentException) {
-            malformed("an invalid HTTP/3 message");
-        } else {
-            resources.exchanges().unexpectedFailure(cause);
-            close(Http3ErrorCode.H3_INTERNAL_ERROR);
-        }
-    }
-
-    private void refuse(LocalReply reply, boolean json, boolean withBody) {
-        String requestId = resources.exchanges().requestIds().next();
-        send(reply.render(json, requestId, true, withBody));
-        ExchangeRecord.refused(resources.exchanges(), this, PROTOCOL, reply, requestId, begunNanos, (int) bytesOut());
-        exchangeEnded(false);
-    }
-
     private void malformed(String fault) {
         if (!closed && exchange == null && !responded) {
-            String requestId = resources.exchanges().requestIds().next();
-            ExchangeRecord.refused(
-                    resources.exchanges(), this, PROTOCOL, LocalReply.badRequest(fault), requestId, begunNanos, 0);
+            recordMalformed(fault);
         }
         close(Http3ErrorCode.H3_MESSAGE_ERROR);
     }
@@ -265,12 +155,9 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
     }
 
     @Override
-    public void responseHead(ResponseHead head, RequestFacts facts, MessageBody body, boolean mayPersist) {
+    protected void writeHead(ResponseHead head, @Nullable HeaderEdits edits, boolean last) {
         responded = true;
-        connection.answered();
-        body.contentOf(head, facts.isHead);
-        body.editTrailers(facts.responseEdits());
-        output.head(head, facts.responseEdits());
+        output.head(head, edits);
     }
 
     @Override
@@ -278,25 +165,17 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
         output.data(part);
     }
 
+    /**
+     * Drops the trailer unless the client has asked for it, as RFC 9110, 6.5.1 permits. Chromium fails a response whose trailer arrives after
+     * it has read the body.
+     */
     @Override
     public void responseEnd(byte[] lines) {
-        if (lines.length > 0) {
-            output.trailer(lines, now());
+        if (lines.length > 0 && (wantsTrailers || grpc)) {
+            output.trailer(lines);
+        } else {
+            output.end();
         }
-    }
-
-    @Override
-    public void reply(LocalReply reply, RequestFacts facts, boolean mayPersist) {
-        send((grpc ? Grpc.reply(reply) : reply).render(facts.prefersJson, facts.requestId(), true, !facts.isHead));
-    }
-
-    /** @param reply in HTTP/1.1 form */
-    private void send(byte[] reply) {
-        responded = true;
-        ResponseFields fields = resources.responseFields();
-        output.head(fields.local(reply), null);
-        output.data(Unpooled.wrappedBuffer(reply, fields.localEnd(), reply.length - fields.localEnd()));
-        output.end(now());
     }
 
     @Override
@@ -318,11 +197,6 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
         }
     }
 
-    @Override
-    public void refuseNewStreams() {
-        connection.goAway();
-    }
-
     /** No request asks for it, and the exchange refuses an upgrade that was not asked for. */
     @Override
     public void upgraded(
@@ -342,8 +216,8 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
 
     @Override
     public void exchangeEnded(boolean requestRead) {
+        super.exchangeEnded(requestRead);
         unwanted.begin(now());
-        output.end(now());
         closeIfDone();
     }
 
@@ -354,19 +228,9 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
     }
 
     @Override
-    public void cut(boolean clientStalls) {
-        if (grpc && !clientStalls) {
-            responseEnd(Grpc.lostTrailers());
-            exchangeEnded(false);
-        } else {
-            output.send();
-            close(clientStalls ? Http3ErrorCode.H3_REQUEST_CANCELLED : Http3ErrorCode.H3_INTERNAL_ERROR);
-        }
-    }
-
-    @Override
-    public void channelInactive(ChannelHandlerContext ctx) {
-        gone();
+    public void reset(Http2Error code) {
+        output.send();
+        close(code == Http2Error.CANCEL ? Http3ErrorCode.H3_REQUEST_CANCELLED : Http3ErrorCode.H3_INTERNAL_ERROR);
     }
 
     /** The client has cancelled the request, or the connection has ended. */
@@ -399,29 +263,20 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
 
     void sweep(long nowNanos) {
         endIfCancelled();
-        Snapshot.Deadlines deadlines = connection.context().snapshot().deadlines();
         if (exchange != null) {
             exchange.sweep(nowNanos);
         } else if (output.isSent()) {
             closeIfDone();
         } else if (output.hasEnded()
-                ? output.stalls(nowNanos, deadlines)
-                : nowNanos - begunNanos > deadlines.clientHeader()) {
+                ? stalls(nowNanos)
+                : nowNanos - begunNanos > snapshot().deadlines().clientHeader()) {
             close(output.hasEnded() ? Http3ErrorCode.H3_REQUEST_CANCELLED : Http3ErrorCode.H3_REQUEST_INCOMPLETE);
         }
     }
 
-    void endForwarded(Predicate<InetAddress> banned) {
-        if (exchange != null) {
-            exchange.endForwarded(banned);
-        }
-    }
-
-    /** The connection is about to close to keep the memory budget. */
-    void evict() {
-        if (exchange != null) {
-            exchange.evict();
-        }
+    @Override
+    public void evict() {
+        super.evict();
         gone();
     }
 
@@ -437,37 +292,11 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
         return input.dataBytes() + output.bytesTaken();
     }
 
-    void forEachEndpoint(Consumer<Channel> action) {
-        if (exchange != null) {
-            exchange.forEachEndpoint(action);
-        }
-    }
-
     long heldBytes() {
         return input.heldBytes() + output.heldBytes() + (exchange == null ? 0 : exchange.heldBytes());
     }
 
     // ---- What it is
-
-    @Override
-    public ListenerHandle listener() {
-        return connection.listener();
-    }
-
-    @Override
-    public @Nullable RequestPacer pacer() {
-        return connection.pacer();
-    }
-
-    @Override
-    public Sweepable holder() {
-        return connection;
-    }
-
-    @Override
-    public ClientPeer peer() {
-        return connection.peer();
-    }
 
     @Override
     public ByteBufAllocator alloc() {
@@ -492,5 +321,86 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
     @Override
     public long bytesTaken() {
         return output.bytesTaken();
+    }
+
+    /** The last handler of the stream, which receives the decoded frames. */
+    final class Frames extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object frame) {
+            input.decoded();
+            try {
+                if (closed) {
+                    return;
+                }
+                if (frame instanceof Http3DataFrame data) {
+                    begin();
+                    unwanted.add(exchange == null ? data.content().readableBytes() : 0, now());
+                    input.data(data.content());
+                } else if (frame instanceof Http3HeadersFrame fields && !headCame) {
+                    request(section(fields));
+                } else if (frame instanceof Http3HeadersFrame fields
+                        && fields.headers().contains(HttpHeaderNames.CONTENT_LENGTH)) {
+                    // Netty's codec would check the body against this length instead of that in the head.
+                    malformed("a content-length in the trailer");
+                } else if (frame instanceof Http3HeadersFrame fields) {
+                    begin();
+                    input.trailers(section(fields).trailerLines());
+                }
+            } catch (MalformedBodyException e) {
+                malformed(String.valueOf(e.getMessage()));
+            } finally {
+                ReferenceCountUtil.release(frame);
+            }
+        }
+
+        @Override
+        public void channelReadComplete(ChannelHandlerContext ctx) {
+            // If the client has ended its part, that is told next.
+            if (!likelyBodiless && !stream.isInputShutdown()) {
+                begin();
+            }
+            input.flushSoon();
+        }
+
+        /** Netty's codec passes this event on only if the body has its announced length. */
+        @Override
+        public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+            if (event != ChannelInputShutdownReadComplete.INSTANCE || closed) {
+                return;
+            }
+            if (QuicInternals.isInsideFrame(stream)) {
+                malformed("a frame that is cut off");
+                return;
+            }
+            input.end();
+            if (!headCame) {
+                close(Http3ErrorCode.H3_REQUEST_INCOMPLETE);
+                return;
+            }
+            begin();
+            input.advance();
+            input.flush();
+            closeIfDone();
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+            if (cause instanceof IOException || cause instanceof QuicException) {
+                gone();
+            } else if (cause instanceof Http3Exception
+                    || cause instanceof Http3HeadersValidationException
+                    || cause instanceof DecoderException
+                    || cause instanceof IllegalArgumentException) {
+                malformed("an invalid HTTP/3 message");
+            } else {
+                resources.exchanges().unexpectedFailure(cause);
+                close(Http3ErrorCode.H3_INTERNAL_ERROR);
+            }
+        }
+
+        @Override
+        public void channelInactive(ChannelHandlerContext ctx) {
+            gone();
+        }
     }
 }

@@ -20,9 +20,6 @@ import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.proxy.h2.ResponseFields;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.ResponseHead;
-import io.scrimplb.proxy.routing.Snapshot;
-import io.scrimplb.proxy.transport.MinimumRate;
-import io.scrimplb.proxy.transport.StallTimer;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -47,8 +44,6 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
     private final H3ClientConnection connection;
     private final H3ClientStream owner;
     private final QuicStreamChannel stream;
-    private final StallTimer finish = new StallTimer();
-    private final MinimumRate rate = new MinimumRate();
     private @Nullable ChannelHandlerContext context;
     private @Nullable Http3Headers section;
 
@@ -96,11 +91,11 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
      *
      * @param lines each with its CRLF
      */
-    void trailer(byte[] lines, long nowNanos) {
+    void trailer(byte[] lines) {
         section = new DefaultHttp3Headers(false);
         ResponseFields.trailer(lines, this);
         writeSection();
-        end(nowNanos);
+        end();
     }
 
     private void writeSection() {
@@ -171,11 +166,9 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
     // ---- Sending
 
     /** The response is complete. The client may read the rest slowly, as long as it reads something. */
-    void end(long nowNanos) {
+    void end() {
         if (!ended) {
             ended = true;
-            finish.restart(nowNanos);
-            rate.restart();
             send();
         }
     }
@@ -253,14 +246,6 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
     /** Bytes of memory that the waiting frames take. */
     int heldBytes() {
         return pending.capacity() + sending.capacity();
-    }
-
-    /** Whether the client reads the rest of a complete response too slowly, or has stopped. */
-    boolean stalls(long nowNanos, Snapshot.Deadlines deadlines) {
-        return finish.still(bytesTaken(), nowNanos) > deadlines.clientIdle()
-                || (deadlines.minBytesPerSecond() > 0
-                        && rate.isTooSlow(
-                                bytesTaken(), deadlines.minBytesPerSecond(), deadlines.rateGrace(), nowNanos));
     }
 
     /** Drops what waits. Unless the response is sent, the client gets an error code in place of its end. */

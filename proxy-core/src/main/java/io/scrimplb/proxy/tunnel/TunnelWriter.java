@@ -14,6 +14,7 @@ import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2HeadersEncoder;
 import io.netty.handler.codec.http2.Http2Settings;
+import io.scrimplb.proxy.transport.Http2Frames;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.TunnelException;
 import java.util.ArrayDeque;
@@ -72,47 +73,40 @@ final class TunnelWriter {
     }
 
     void settings(Http2Settings own) {
-        ByteBuf out = frame(own.size() * Http2CodecUtil.SETTING_ENTRY_LENGTH, Http2FrameTypes.SETTINGS, 0, 0);
-        own.forEach((key, value) -> out.writeChar(key).writeInt(value.intValue()));
+        Http2Frames.settings(control(), own);
     }
 
     /** Follows the settings of the other side, and confirms them. */
     void accept(Http2Settings theirs) {
         firstWindow = Objects.requireNonNullElse(theirs.initialWindowSize(), firstWindow);
         frameBytes = Objects.requireNonNullElse(theirs.maxFrameSize(), frameBytes);
-        frame(0, Http2FrameTypes.SETTINGS, Http2Flags.ACK, 0);
+        Http2Frames.settingsAck(control());
     }
 
     void head(int streamId, Http2Headers head, boolean ends) {
-        ByteBuf fields = Unpooled.buffer();
         try {
-            encoder.encodeHeaders(streamId, head, fields);
-            int flags = Http2Flags.END_HEADERS | (ends ? Http2Flags.END_STREAM : 0);
-            frame(fields.readableBytes(), Http2FrameTypes.HEADERS, flags, streamId)
-                    .writeBytes(fields);
+            Http2Frames.headers(control(), encoder, streamId, head, ends);
         } catch (Http2Exception e) {
             channel.pipeline().fireExceptionCaught(e);
-        } finally {
-            fields.release();
         }
     }
 
     /** Only after all bytes of the stream have had their turn. */
     void end(int streamId) {
-        frame(0, Http2FrameTypes.DATA, Http2Flags.END_STREAM, streamId);
+        Http2Frames.begin(control(), 0, Http2FrameTypes.DATA, Http2Flags.END_STREAM, streamId);
     }
 
     void reset(int streamId, Http2Error code) {
-        frame(Integer.BYTES, Http2FrameTypes.RST_STREAM, 0, streamId).writeInt((int) code.code());
+        Http2Frames.reset(control(), streamId, code.code());
     }
 
     /** @param streamId 0 for the connection */
     void windowUpdate(int streamId, int bytes) {
-        frame(Integer.BYTES, Http2FrameTypes.WINDOW_UPDATE, 0, streamId).writeInt(bytes);
+        Http2Frames.windowUpdate(control(), streamId, bytes);
     }
 
     void ping(long data) {
-        frame(Long.BYTES, Http2FrameTypes.PING, 0, 0).writeLong(data);
+        Http2Frames.ping(control(), false, data);
         pingWrite = null;
     }
 
@@ -127,21 +121,11 @@ final class TunnelWriter {
     }
 
     void answerPing(long data) {
-        frame(Long.BYTES, Http2FrameTypes.PING, Http2Flags.ACK, 0).writeLong(data);
+        Http2Frames.ping(control(), true, data);
     }
 
     void goAway(int lastStreamId) {
-        frame(2 * Integer.BYTES, Http2FrameTypes.GO_AWAY, 0, 0)
-                .writeInt(lastStreamId)
-                .writeInt((int) Http2Error.NO_ERROR.code());
-    }
-
-    private ByteBuf frame(int length, byte type, int flags, int streamId) {
-        return begin(control(), length, type, flags, streamId);
-    }
-
-    private static ByteBuf begin(ByteBuf out, int length, byte type, int flags, int streamId) {
-        return out.writeInt(length << Byte.SIZE | type).writeByte(flags).writeInt(streamId);
+        Http2Frames.goAway(control(), lastStreamId, Http2Error.NO_ERROR.code(), Unpooled.EMPTY_BUFFER);
     }
 
     private ByteBuf control() {
@@ -220,7 +204,7 @@ final class TunnelWriter {
                 int length = Math.min(bytes, frameBytes);
                 int flags = stream.marksNextFrame ? REUSE_MARK : 0;
                 stream.marksNextFrame = false;
-                stream.moveTo(begin(out, length, Http2FrameTypes.DATA, flags, stream.id), length);
+                stream.moveTo(Http2Frames.begin(out, length, Http2FrameTypes.DATA, flags, stream.id), length);
             }
             stream.proceed();
         }

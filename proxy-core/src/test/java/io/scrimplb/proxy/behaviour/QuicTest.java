@@ -94,6 +94,8 @@ final class QuicTest {
                 BodyBytes.write(exchange.out(), 1, LARGE);
             }
             case "/digest" -> exchange.send(200, BodyBytes.digest(exchange.body()));
+            case "/trailer" ->
+                exchange.raw("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nbody\r\n0\r\nX-Sum: 1\r\n\r\n");
             case "/cut" -> {
                 exchange.raw("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nhalf\r\n");
                 exchange.closeAfterwards();
@@ -628,5 +630,21 @@ final class QuicTest {
         QuicPeer second = client();
 
         assertThatThrownBy(() -> second.get(HOST, "/").body()).isInstanceOf(ExecutionException.class);
+    }
+
+    @Test
+    void onlyAClientThatExpectsATrailerGetsIt() throws Exception {
+        proxy.start(spec());
+        QuicPeer client = client();
+
+        QuicPeer.Call browser = client.get(HOST, "/trailer");
+        assertThat(browser.text()).isEqualTo("body");
+        assertThat(browser.trailer()).isEmpty();
+        assertThat(client.get(HOST, "/trailer", "te", "trailers").trailer().get("x-sum"))
+                .hasToString("1");
+        assertThat(client.get(HOST, "/trailer", "content-type", "application/grpc")
+                        .trailer()
+                        .get("x-sum"))
+                .hasToString("1");
     }
 }

@@ -180,6 +180,7 @@ public final class QuicPeer implements AutoCloseable {
         private final ByteArrayOutputStream received = new ByteArrayOutputStream();
         private QuicStreamChannel stream;
         private ChannelFuture written;
+        private Http3Headers trailer = new DefaultHttp3Headers();
 
         public QuicStreamChannel stream() {
             return stream;
@@ -214,6 +215,12 @@ public final class QuicPeer implements AutoCloseable {
             return body.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         }
 
+        /** Waits for the end of the response, and returns its trailer, which may be empty. */
+        public Http3Headers trailer() throws Exception {
+            body();
+            return trailer;
+        }
+
         public String text() throws Exception {
             return new String(body(), StandardCharsets.UTF_8);
         }
@@ -221,7 +228,9 @@ public final class QuicPeer implements AutoCloseable {
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object frame) {
             if (frame instanceof Http3HeadersFrame fields) {
-                head.complete(fields.headers());
+                if (!head.complete(fields.headers())) {
+                    trailer = fields.headers();
+                }
             } else if (frame instanceof Http3DataFrame data) {
                 received.writeBytes(ByteBufUtil.getBytes(data.content()));
             }

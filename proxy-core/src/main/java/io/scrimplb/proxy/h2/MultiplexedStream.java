@@ -1,0 +1,230 @@
+package io.scrimplb.proxy.h2;
+
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.handler.codec.http2.Http2Error;
+import io.scrimplb.proxy.exchange.ClientPeer;
+import io.scrimplb.proxy.exchange.ClientStream;
+import io.scrimplb.proxy.exchange.Exchange;
+import io.scrimplb.proxy.exchange.ExchangeRecord;
+import io.scrimplb.proxy.exchange.RequestFacts;
+import io.scrimplb.proxy.http.HeaderEdits;
+import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.http.MessageBody;
+import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.http.ResponseHead;
+import io.scrimplb.proxy.http.TrailerFields;
+import io.scrimplb.proxy.routing.ListenerHandle;
+import io.scrimplb.proxy.routing.Snapshot;
+import io.scrimplb.proxy.transport.MinimumRate;
+import io.scrimplb.proxy.transport.RequestPacer;
+import io.scrimplb.proxy.transport.StallTimer;
+import io.scrimplb.proxy.transport.Sweepable;
+import java.net.InetAddress;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's request and its response on an HTTP/2 or HTTP/3 connection. Both protocols give a stream the same meaning, which this class
+ * implements. Their subclasses add what differs: framing, flow control, and the way a stream closes. Runs on the connection's event loop.
+ */
+public abstract class MultiplexedStream implements ClientStream {
+    /** What a stream needs from the connection that carries it. */
+    public interface Connection extends Sweepable {
+        ListenerHandle listener();
+
+        ClientPeer peer();
+
+        @Nullable
+        RequestPacer pacer();
+
+        /** A stream is about to send the head of an application's response. */
+        void answered();
+
+        /** Asks the client to use another connection for further requests. */
+        void beginShutdown();
+    }
+
+    protected final H2Resources resources;
+    protected final BodyDiscarder unwanted = new BodyDiscarder();
+    protected final long begunNanos;
+
+    /** Null before the exchange has begun and after it has ended. */
+    protected @Nullable Exchange exchange;
+
+    protected boolean grpc;
+
+    private final Connection connection;
+    private final boolean http3;
+    private final StallTimer finish = new StallTimer();
+
+    /** Created only if a sweep finds that the client has not yet read a complete response. */
+    private @Nullable MinimumRate rate;
+
+    protected MultiplexedStream(Connection connection, H2Resources resources, boolean http3) {
+        this.connection = connection;
+        this.resources = resources;
+        this.http3 = http3;
+        this.begunNanos = resources.loop().now();
+    }
+
+    /**
+     * Writes the head of a final response.
+     *
+     * @param edits changes to the application's header; null for none
+     * @param last whether the response has neither a body nor a trailer
+     */
+    protected abstract void writeHead(ResponseHead head, @Nullable HeaderEdits edits, boolean last);
+
+    protected final long now() {
+        return resources.loop().now();
+    }
+
+    protected final Snapshot snapshot() {
+        return resources.exchanges().context().snapshot();
+    }
+
+    // ---- The request
+
+    /** Parses a head that the {@link RequestTranslator} has converted. If it is invalid, refuses the request and returns null. */
+    protected final @Nullable RequestHead parse(byte[] form, int length) {
+        RequestHead head = resources.exchanges().requestHead();
+        LocalReply refusal = head.parse(form, length, snapshot().limits());
+        if (refusal != null) {
+            refuse(refusal, head.complete && head.prefersJson(), !head.methodIs("HEAD"));
+            return null;
+        }
+        head.http2 = true;
+        head.http3 = http3;
+        return head;
+    }
+
+    /** Answers and records a request that is refused before its head has been parsed. */
+    protected final void refuse(LocalReply reply) {
+        refuse(reply, false, true);
+    }
+
+    private void refuse(LocalReply reply, boolean json, boolean withBody) {
+        String requestId = resources.exchanges().requestIds().next();
+        send(reply.render(json, requestId, true, withBody));
+        recordRefusal(reply, requestId);
+        exchangeEnded(false);
+    }
+
+    /** Records a malformed request, whose stream is reset. */
+    protected final void recordMalformed(String fault) {
+        recordRefusal(
+                LocalReply.badRequest(fault), resources.exchanges().requestIds().next());
+    }
+
+    private void recordRefusal(LocalReply reply, String requestId) {
+        String protocol = http3 ? "HTTP/3.0" : "HTTP/2.0";
+        ExchangeRecord.refused(resources.exchanges(), this, protocol, reply, requestId, begunNanos, (int) bytesOut());
+    }
+
+    // ---- The response
+
+    @Override
+    public void responseHead(ResponseHead head, RequestFacts facts, MessageBody body, boolean mayPersist) {
+        connection.answered();
+        body.contentOf(head, facts.isHead);
+        body.editTrailers(facts.responseEdits());
+        writeHead(head, facts.responseEdits(), body.done());
+    }
+
+    @Override
+    public void reply(LocalReply reply, RequestFacts facts, boolean mayPersist) {
+        send((grpc ? Grpc.reply(reply) : reply).render(facts.prefersJson, facts.requestId(), true, !facts.isHead));
+    }
+
+    /** Sends a complete reply that was rendered in HTTP/1.1 form. */
+    private void send(byte[] reply) {
+        ResponseFields fields = resources.responseFields();
+        ResponseHead head = fields.local(reply);
+        int bodyStart = fields.localEnd();
+        writeHead(head, null, bodyStart == reply.length);
+        responseBody(Unpooled.wrappedBuffer(reply, bodyStart, reply.length - bodyStart), true);
+        responseEnd(TrailerFields.NONE);
+    }
+
+    // ---- The end
+
+    @Override
+    public void exchangeEnded(boolean requestRead) {
+        finish.restart(now());
+    }
+
+    /** Whether the client reads the rest of a complete response too slowly, or has stopped. */
+    protected final boolean stalls(long nowNanos) {
+        if (rate == null) {
+            rate = new MinimumRate();
+            rate.restart();
+        }
+        Snapshot.Deadlines deadlines = snapshot().deadlines();
+        return finish.still(pendingMark(), nowNanos) > deadlines.clientIdle()
+                || (deadlines.minBytesPerSecond() > 0
+                        && rate.isTooSlow(
+                                bytesTaken(), deadlines.minBytesPerSecond(), deadlines.rateGrace(), nowNanos));
+    }
+
+    @Override
+    public void cut(boolean clientStalls) {
+        if (grpc && !clientStalls) {
+            responseEnd(Grpc.lostTrailers());
+            exchangeEnded(false);
+        } else {
+            reset(clientStalls ? Http2Error.CANCEL : Http2Error.INTERNAL_ERROR);
+        }
+    }
+
+    @Override
+    public abstract void reset(Http2Error code);
+
+    /** The connection is about to close to keep the memory budget. */
+    public void evict() {
+        Exchange current = exchange;
+        if (current != null) {
+            current.evict();
+        }
+    }
+
+    public void endForwarded(Predicate<InetAddress> banned) {
+        if (exchange != null) {
+            exchange.endForwarded(banned);
+        }
+    }
+
+    public void forEachEndpoint(Consumer<Channel> action) {
+        if (exchange != null) {
+            exchange.forEachEndpoint(action);
+        }
+    }
+
+    // ---- The connection
+
+    @Override
+    public void refuseNewStreams() {
+        connection.beginShutdown();
+    }
+
+    @Override
+    public ListenerHandle listener() {
+        return connection.listener();
+    }
+
+    @Override
+    public @Nullable RequestPacer pacer() {
+        return connection.pacer();
+    }
+
+    @Override
+    public Sweepable holder() {
+        return connection;
+    }
+
+    @Override
+    public ClientPeer peer() {
+        return connection.peer();
+    }
+}
