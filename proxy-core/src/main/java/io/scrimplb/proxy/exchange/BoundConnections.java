@@ -25,9 +25,6 @@ public final class BoundConnections {
         /** See {@link io.scrimplb.proxy.upstream.ConnectionPools.Connection#isClean}. */
         boolean isClean();
 
-        /** Serves another exchange of the same client. */
-        EndpointStream serveAgain(Exchange next);
-
         void close();
     }
 

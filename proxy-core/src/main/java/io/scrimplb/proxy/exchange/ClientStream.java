@@ -8,6 +8,7 @@ import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.routing.ListenerHandle;
+import io.scrimplb.proxy.transport.ByteRelay;
 import io.scrimplb.proxy.transport.RequestPacer;
 import io.scrimplb.proxy.transport.Sweepable;
 import org.jspecify.annotations.Nullable;
@@ -118,10 +119,10 @@ public interface ClientStream {
      * @param idleNanos how long the upgraded connection may be idle
      */
     void upgraded(
-            ResponseHead head, UpgradedExchange upgrade, EndpointStream endpoint, ByteBuf afterHead, long idleNanos);
+            ResponseHead head, ByteRelay.Events upgrade, EndpointStream endpoint, ByteBuf afterHead, long idleNanos);
 
     /** The exchange has ended and must not be called any more. */
-    void forget(Exchange ended);
+    void forgetExchange();
 
     /**
      * The response is complete.

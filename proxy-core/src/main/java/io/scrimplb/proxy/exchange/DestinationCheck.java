@@ -7,12 +7,14 @@ import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.filter.RewrittenTarget;
 import io.scrimplb.proxy.filter.Subrequest;
 import io.scrimplb.proxy.http.HeaderEdit;
+import io.scrimplb.proxy.http.HeaderField;
 import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.routing.RouteTable;
+import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.upstream.Upstream;
@@ -23,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +67,7 @@ final class DestinationCheck {
 
     private final Route route;
     private final RouteTable routes;
+    private final Supplier<Snapshot> latestSnapshot;
 
     /** The path that the application gets, percent-encoded. */
     private final String forwarded;
@@ -80,10 +84,16 @@ final class DestinationCheck {
     private Map<String, Upstream> latest = Map.of();
 
     private DestinationCheck(
-            Route route, RouteTable routes, ParsedRequest request, RequestPath path, @Nullable String rewrittenHost) {
+            Route route,
+            RouteTable routes,
+            Supplier<Snapshot> latestSnapshot,
+            ParsedRequest request,
+            RequestPath path,
+            @Nullable String rewrittenHost) {
         this.rewrittenHost = rewrittenHost;
         this.route = route;
         this.routes = routes;
+        this.latestSnapshot = latestSnapshot;
         this.forwarded = path.text();
         add(protectionOf(path, request));
         List<String> substitutes = route.upstream().substitutes();
@@ -114,7 +124,11 @@ final class DestinationCheck {
 
     /** Returns null, and allocates nothing, if the request cannot reach a protected destination by another path. */
     static @Nullable DestinationCheck of(
-            Route route, RouteTable routes, ParsedRequest request, @Nullable RewrittenTarget target) {
+            Route route,
+            RouteTable routes,
+            Supplier<Snapshot> latestSnapshot,
+            ParsedRequest request,
+            @Nullable RewrittenTarget target) {
         FilterChain own = route.filters();
         RequestPath rewritten = target == null ? null : target.path();
         boolean mayHaveSubstitutes =
@@ -130,6 +144,7 @@ final class DestinationCheck {
         return new DestinationCheck(
                 route,
                 routes,
+                latestSnapshot,
                 request,
                 rewritten == null ? head.path() : rewritten,
                 target == null ? null : target.host());
@@ -279,7 +294,7 @@ final class DestinationCheck {
 
         @Override
         public @Nullable LocalReply apply(FilteredRequest filtered) {
-            FilterRunner request = (FilterRunner) filtered;
+            ParsedRequest request = ParsedRequest.of(filtered);
             RequestHead head = request.head();
             Upstream upstream = route.upstream();
             // A child does not let a request without a body wait, but gives it back to its parent.
@@ -297,15 +312,15 @@ final class DestinationCheck {
                             QUESTION_TIMEOUT.plus(upstream.limits().maxWait()),
                             0),
                     head.text(0, head.methodEnd),
-                    answer -> resumed -> allow(answer, (FilterRunner) resumed));
+                    answer -> resumed -> allow(answer, ParsedRequest.of(resumed)));
             return null;
         }
 
         /** The headers that the endpoint would get, because a rewrite may depend on them. */
-        private List<HttpHeader> headers(FilterRunner request) {
+        private List<HttpHeader> headers(ParsedRequest request) {
             RequestHead head = request.head();
             List<HttpHeader> sent =
-                    head.lines.toList(line -> RequestWriter.passes(head.lines.kind[line], request.trusted()));
+                    head.lines.toList(line -> HeaderField.isForwarded(head.lines.kind[line], request.trusted()));
             List<HttpHeader> headers = new ArrayList<>(request.requestEdits().applyTo(sent, name -> false));
             headers.removeIf(header -> header.is(LocalContent.FILE_HEADER));
             headers.add(new HttpHeader(LocalContent.FILE_HEADER, LocalContent.QUESTION));
@@ -318,7 +333,7 @@ final class DestinationCheck {
             return headers;
         }
 
-        private @Nullable LocalReply allow(LocalReply answer, FilterRunner request) {
+        private @Nullable LocalReply allow(LocalReply answer, ParsedRequest request) {
             if (answer.cause() == ErrorCause.NO_ENDPOINT) {
                 // The question has already waited for as long as the request may.
                 return request.fromParent() ? DeclineReason.UNTOUCHED.mark(answer) : answer;
@@ -336,7 +351,7 @@ final class DestinationCheck {
                     paths.isEmpty()
                             ? NO_SUBSTITUTE
                             : HeaderEdit.set(LocalContent.FILE_HEADER, String.join(" ", paths)));
-            latest = request.latestUpstreams();
+            latest = latestSnapshot.get().upstreams();
             if (route.upstream().endpoints().isEmpty()) {
                 // Only now is it known which applications are siblings.
                 add(protectionOf(RequestPath.of(forwarded), request));

@@ -25,13 +25,14 @@ import io.scrimplb.proxy.upstream.ConnectRace;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds a connection for one request. Takes an idle connection to the endpoint that the balancer picks, or opens one. If that fails,
- * tries the next endpoint, until none is left. The result goes to the exchange: {@link Exchange#send} or {@link Exchange#reply}.
+ * Decides where one request goes next: which endpoint to try, whether an idle connection may be used, and whether to wait or give up. Its
+ * {@link Exchange} carries out the decisions, and reports what became of each connection.
  */
 public final class EndpointSearch {
     private static final Logger log = LoggerFactory.getLogger(EndpointSearch.class);
@@ -43,7 +44,6 @@ public final class EndpointSearch {
     private static final long FRESH_NANOS = 2_000_000_000L;
 
     private final ExchangeResources resources;
-    private final Exchange exchange;
     private final OutgoingRequest request;
     private final ExchangeRecord accounting;
     private final Attempt attempt;
@@ -71,9 +71,8 @@ public final class EndpointSearch {
     /** The connections that are being opened. */
     private final ConnectRace race = new ConnectRace();
 
-    EndpointSearch(ExchangeResources resources, Exchange exchange, OutgoingRequest request, ExchangeRecord accounting) {
+    EndpointSearch(ExchangeResources resources, OutgoingRequest request, ExchangeRecord accounting) {
         this.resources = resources;
-        this.exchange = exchange;
         this.request = request;
         this.accounting = accounting;
         this.attempt = new Attempt(resources.loop(), resources.context().trials());
@@ -151,18 +150,7 @@ public final class EndpointSearch {
      */
     public Object sender() {
         // The address is a byte array that belongs to one connection, and arrays are compared by identity.
-        return Objects.requireNonNullElse(exchange.forwardedClient(), client().address());
-    }
-
-    /** Gives the request to an endpoint. Prefers the connection that is bound to the client's, on which it may be logged in. */
-    void start(@Nullable BoundConnections bound, RequestFacts facts) {
-        EndpointStream kept = facts.isQuestion ? null : takeBound(bound);
-        if (kept == null) {
-            next();
-        } else {
-            facts.connectionLogin = true;
-            exchange.send(kept);
-        }
+        return Objects.requireNonNullElse(accounting.forwardedClient(), client().address());
     }
 
     /**
@@ -183,7 +171,8 @@ public final class EndpointSearch {
         }
     }
 
-    private @Nullable EndpointStream takeBound(@Nullable BoundConnections bound) {
+    /** Begins an attempt on the connection that is bound to the client's, on which it may be logged in. Returns null if there is none. */
+    BoundConnections.@Nullable Connection takeBound(@Nullable BoundConnections bound) {
         if (bound == null) {
             return null;
         }
@@ -192,37 +181,42 @@ public final class EndpointSearch {
             if (kept != null) {
                 attempt.first(endpoint);
                 accounting.reused(endpoint.address());
-                return kept.serveAgain(exchange);
+                return kept;
             }
         }
         return null;
     }
 
-    /** Tries the next endpoint. If none is left and no connection is being opened, replies with the last failure. */
-    void next() {
-        Endpoint endpoint = attempt.next();
-        if (endpoint != null) {
-            use(endpoint);
-        } else if (race.isEmpty() && !ports.await(connectTimeout, this::useAgain)) {
-            waitOrGiveUp();
-        }
+    /** Returns whether a connection is being opened. */
+    boolean isConnecting() {
+        return !race.isEmpty();
     }
 
-    private void waitOrGiveUp() {
-        Upstream latest =
-                resources.context().snapshot().upstreams().get(upstream().name());
+    /** If the request failed for lack of a local port, schedules another try and returns true. */
+    boolean awaitPort(Consumer<Endpoint> tryAgain) {
+        return ports.await(connectTimeout, tryAgain);
+    }
+
+    /** Queues a request for which no endpoint is left. Returns null if it now waits, and otherwise the reply to the client. */
+    @Nullable
+    LocalReply waitOrGiveUp(Runnable wakeUp) {
+        Upstream latest = latestUpstream();
         if (latest != null) {
             attempt.compareWith(latest);
         }
         if (treeRetry.waitsAtParent()) {
-            exchange.reply(DeclineReason.FOR_NOW.mark(LocalReply.NO_ENDPOINT));
-        } else if (!attempt.waitForEndpoint(this::recheck)) {
-            giveUp(lastFailure == LocalReply.NO_ENDPOINT ? unavailable() : lastFailure);
+            return DeclineReason.FOR_NOW.mark(LocalReply.NO_ENDPOINT);
         }
+        if (attempt.waitForEndpoint(wakeUp)) {
+            return null;
+        }
+        return treeRetry.reply(lastFailure == LocalReply.NO_ENDPOINT ? unavailable() : lastFailure);
     }
 
-    private void giveUp(LocalReply failure) {
-        exchange.reply(treeRetry.reply(failure));
+    /** Returns the application as of the latest snapshot, or null if it has been removed. */
+    @Nullable
+    Upstream latestUpstream() {
+        return resources.context().snapshot().upstreams().get(upstream().name());
     }
 
     /** As {@link TreeRetryPolicy#read}. */
@@ -231,7 +225,7 @@ public final class EndpointSearch {
         return treeRetry.read(head, edits);
     }
 
-    /** Goes on after a child has given the request back with this status. */
+    /** Records that a child has given the request back with this status. */
     void afterDecline(DeclineReason reason, int status) {
         lastFailure = reason.reply(status);
         if (reason == DeclineReason.UNANSWERED) {
@@ -239,32 +233,31 @@ public final class EndpointSearch {
         } else {
             attempt.declined(reason == DeclineReason.FOR_NOW);
         }
-        next();
     }
 
-    /** Goes on if the application now has an endpoint. It may have come with a later snapshot. */
-    private void recheck() {
+    /** Returns the reply to a queued request that must not wait any longer, or null if it may. */
+    @Nullable
+    LocalReply reasonToStopWaiting(@Nullable Upstream latest) {
         if (attempt.hasWaited()) {
-            giveUp(unavailable());
-            return;
+            return treeRetry.reply(unavailable());
         }
-        Upstream before = upstream();
-        Upstream now = resources.context().snapshot().upstreams().get(before.name());
-        if (now == null || !now.takesOverFrom(before)) {
-            giveUp(LocalReply.NO_ENDPOINT);
-            return;
+        if (latest == null || !latest.takesOverFrom(upstream())) {
+            return treeRetry.reply(LocalReply.NO_ENDPOINT);
         }
         // A maintenance may have begun since the request passed the filters.
-        FilterChain filters = now.filters();
-        LocalReply closed = filters == null || filters == before.filters()
+        FilterChain filters = latest.filters();
+        return filters == null || filters == upstream().filters()
                 ? null
-                : filters.maintenanceReply(Objects.requireNonNullElse(exchange.forwardedClient(), client().inet()));
-        if (closed != null) {
-            exchange.reply(closed);
-        } else if (attempt.recheck(now)) {
-            upstream = now;
-            next();
+                : filters.maintenanceReply(accounting.clientAddress());
+    }
+
+    /** Leaves the queue and returns true if the application now has an endpoint for the request. */
+    boolean takeTurn(Upstream latest) {
+        boolean found = attempt.recheck(latest);
+        if (found) {
+            upstream = latest;
         }
+        return found;
     }
 
     private LocalReply unavailable() {
@@ -274,33 +267,30 @@ public final class EndpointSearch {
         return upstream().hasFailedToStart() ? LocalReply.START_FAILED : LocalReply.NO_ENDPOINT;
     }
 
-    private void use(Endpoint endpoint) {
-        if (exchange.facts().isQuestion && !endpoint.mayChangePath()) {
-            attempt.end(Outcome.ABANDONED);
-            exchange.reply(LocalReply.of(DestinationCheck.ANSWER_STATUS));
-            return;
-        }
-        long maxIdleNanos = request.repeatable() ? EndpointConnections.ANY_AGE : FRESH_NANOS;
-        EndpointStream idle = needsNew ? null : connections().reuse(endpoint, exchange, maxIdleNanos);
-        if (idle == null) {
-            connect(endpoint);
-        } else {
-            ports.forget();
-            stopOthers();
-            accounting.reused(endpoint.address());
-            exchange.send(idle);
-        }
+    boolean needsNewConnection() {
+        return needsNew;
     }
 
-    private void useAgain(Endpoint endpoint) {
-        attempt.again(endpoint);
-        use(endpoint);
+    /** Returns the longest time for which a connection may have been idle if this request is to use it. */
+    long maxIdleNanos() {
+        return request.repeatable() ? Long.MAX_VALUE : FRESH_NANOS;
     }
 
-    private void connect(Endpoint endpoint) {
+    /** Records that the request has taken an idle connection. */
+    void reused(Endpoint endpoint) {
+        ports.forget();
+        stopOthers();
+        accounting.reused(endpoint.address());
+    }
+
+    Duration connectTimeout() {
+        return connectTimeout;
+    }
+
+    /** Records that a connection is about to be opened. */
+    ConnectRace.Entrant connecting(Endpoint endpoint) {
         accounting.connecting(endpoint.address());
-        ConnectRace.Entrant entrant = race.enter(endpoint, resources.loop().now());
-        entrant.by(connections().connect(upstream(), endpoint, exchange, connectTimeout));
+        return race.enter(endpoint, resources.loop().now());
     }
 
     /** A connection that names its client in a PROXY header is of no use to others. */
@@ -311,7 +301,7 @@ public final class EndpointSearch {
     }
 
     /** A new connection is ready. */
-    public void connected(EndpointStream connection) {
+    void connected(EndpointStream connection) {
         ConnectRace.Entrant first = race.end(connection.endpoint());
         if (first != null) {
             long tookNanos = resources.loop().now() - first.begunNanos();
@@ -320,11 +310,10 @@ public final class EndpointSearch {
         }
         stopOthers();
         ports.forget();
-        exchange.send(connection);
     }
 
     /** Opening a connection failed. */
-    public void connectFailed(EndpointState to, Throwable cause) {
+    void connectFailed(EndpointState to, Throwable cause) {
         ConnectRace.Entrant failed = race.end(to);
         if (failed != null) {
             attempt.connectFailed(failed.endpoint(), cause);
@@ -334,34 +323,27 @@ public final class EndpointSearch {
         lastFailure = cause instanceof ConnectTimeoutException
                 ? LocalReply.CONNECT_TIMEOUT
                 : cause instanceof EndpointTlsException ? LocalReply.UPSTREAM_TLS : LocalReply.CONNECT_FAILED;
-        next();
     }
 
-    /** Called at every sweep while no endpoint has the request. Tries a further endpoint if connecting takes long. */
-    void sweep(long nowNanos) {
-        if (attempt.isWaiting()) {
-            recheck();
-            return;
-        }
+    /** Returns whether connecting takes so long that another endpoint should be tried at the same time. */
+    boolean isSlow(long nowNanos) {
         ConnectRace.Entrant last = race.last();
-        if (last != null && attempt.isSlow(last.endpoint(), nowNanos - last.begunNanos(), race.size())) {
-            next();
-        }
+        return last != null && attempt.isSlow(last.endpoint(), nowNanos - last.begunNanos(), race.size());
     }
 
-    /** The connection ended before a response, and the request may be sent again. */
-    void lost(EndpointStream connection) {
+    /** Records that a connection ended before its response. Returns the endpoint to reconnect to, or null to try the next endpoint. */
+    @Nullable
+    Endpoint lost(EndpointStream connection) {
         Endpoint endpoint = attempt.endpoint();
         if (endpoint != null && !reconnected && (connection.reused() || connection.untouched())) {
             // The endpoint probably closed an idle connection just as the request was sent. That is no fault.
             reconnected = true;
             attempt.again(endpoint);
-            connect(endpoint);
-        } else {
-            lastFailure = LocalReply.UPSTREAM_RESET;
-            attempt.end(Outcome.RESET);
-            next();
+            return endpoint;
         }
+        lastFailure = LocalReply.UPSTREAM_RESET;
+        attempt.end(Outcome.RESET);
+        return null;
     }
 
     /** Tells the balancer about the request, if its policy depends on it. */
@@ -423,9 +405,5 @@ public final class EndpointSearch {
 
     Upstream upstream() {
         return Objects.requireNonNull(upstream, "the exchange has no upstream");
-    }
-
-    private EndpointConnections connections() {
-        return resources.connections(upstream().connection().protocol());
     }
 }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The endpoint's side of an exchange: an HTTP/1.1 connection, an HTTP/2 stream or a responder. It serves only this exchange until that ends.
  *
- * <p>It reports the response and its own faults to the exchange's {@link ResponseRelay}. All on the exchange's event loop.
+ * <p>It reports the response and its own faults to the {@link Exchange}. All on the exchange's event loop.
  */
 public interface EndpointStream {
     EndpointState endpoint();

@@ -3,27 +3,40 @@ package io.scrimplb.proxy.exchange;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.handler.codec.http2.Http2Error;
+import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.endpoint.EndpointState;
+import io.scrimplb.proxy.exchange.ResponsePipeline.Step;
 import io.scrimplb.proxy.filter.LogFilter;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.http.BodyStart;
-import io.scrimplb.proxy.http.ForwardedClient;
+import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.MalformedBodyException;
+import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.RequestHead;
-import io.scrimplb.proxy.routing.Route;
+import io.scrimplb.proxy.http.ResponseHead;
+import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.transport.Footprint;
+import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.MemoryBudget.Area;
 import io.scrimplb.proxy.transport.PausedTransfer;
 import io.scrimplb.proxy.transport.RequestPacer;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.proxy.upstream.Attempt;
+import io.scrimplb.proxy.upstream.ConnectRace;
+import io.scrimplb.proxy.upstream.PendingConnection;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.EnumMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -34,13 +47,15 @@ import org.jspecify.annotations.Nullable;
  * One request and its response, from the parsed head to the last byte. Routes the request, forwards it at the speed of the
  * endpoint, checks the deadlines, and ends the exchange. Uses the same snapshot from beginning to end.
  *
- * <p>The {@link ClientStream} calls this class. The {@link EndpointSearch} finds the endpoint, and the {@link ResponseRelay} forwards
- * what comes back. All run on one event loop. An exchange that has ended is used again for another request.
+ * <p>This is the only state machine of a request. The {@link ClientStream} and the {@link EndpointStream} report their events to it, and any
+ * of these calls may end the exchange. It asks the {@link FilterRunner}, the {@link EndpointSearch} and the {@link ExchangeProgress} for
+ * decisions. All run on one event loop. An exchange that has ended is reused for another request.
  */
 public final class Exchange {
     /** How long a head waits for the {@linkplain BodyStart start of its body}, which most clients send at once. */
     private static final long BODY_START_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    private final Pool pool;
     private final ExchangeResources resources;
     private final RequestFacts facts = new RequestFacts();
     private final OutgoingRequest request = new OutgoingRequest();
@@ -49,7 +64,6 @@ public final class Exchange {
     private final PausedTransfer paused;
     private final ExchangeRecord accounting;
     private final EndpointSearch search;
-    private final ResponseRelay response;
 
     private @Nullable ClientStream client;
     private @Nullable Snapshot snapshot;
@@ -60,6 +74,11 @@ public final class Exchange {
     /** Set while the request waits for a filter, for valid routes or for the {@link RequestPacer}. */
     private @Nullable HeldRequest held;
 
+    private final Consumer<RequestFilter> continuation = this::resume;
+
+    /** The exchange whose response a filter is waiting for; see {@link #runningSubrequest}. */
+    private @Nullable Exchange subrequest;
+
     /** Whether the search for an endpoint waits for the start of the body, which decides whether the connection can be reused. */
     private boolean awaitsBody;
 
@@ -68,18 +87,21 @@ public final class Exchange {
     /** The connection or stream that serves the request; null before there is one and after the response. */
     private @Nullable EndpointStream endpoint;
 
+    /** Whether the response began before the whole request was sent, so that the connection cannot take another. Set with each head. */
+    private boolean answeredEarly;
+
     /** Bytes of heap for the connection to the endpoint; 0 until the request has a route. */
     private int endpointBytes;
 
     /** Bytes of heap that were charged to the memory budget. */
     private long chargedBytes;
 
-    Exchange(ExchangeResources resources) {
-        this.resources = resources;
+    private Exchange(Pool pool) {
+        this.pool = pool;
+        this.resources = pool.resources;
         this.paused = new PausedTransfer(resources.loop());
         this.accounting = new ExchangeRecord(resources);
-        this.search = new EndpointSearch(resources, this, request, accounting);
-        this.response = new ResponseRelay(this, facts, request, search, progress, accounting);
+        this.search = new EndpointSearch(resources, request, accounting);
     }
 
     // ---- The request
@@ -98,28 +120,10 @@ public final class Exchange {
         progress.begin(now());
         accounting.begin(from, head, facts, startNanos, proxies());
         boolean mayStart = ticket.begin(from.pacer());
-        FilterRunner runner = resources.filterRunner().of(this, from, snapshot(), head, facts, trusted);
-        if (mayStart) {
-            runner.begin(in);
-        } else {
-            runner.postpone();
+        dispatch(filtersFor(head).begin(mayStart), head, in);
+        if (!mayStart) {
             ticket.enqueue();
         }
-    }
-
-    /** Starts with a request of a filter, which has no body and needs no route. Its forwarding headers count. */
-    void beginAt(Upstream upstream, ClientStream from, RequestHead head, boolean isQuestion) {
-        client = from;
-        snapshot = resources.context().snapshot();
-        trusted = true;
-        endpoint = null;
-        facts.take(head, resources.requestIds());
-        facts.logged = new LogFilter(false, 0);
-        facts.isQuestion = isQuestion;
-        progress.begin(now());
-        accounting.begin(from, head, facts, now(), TrustedNetworks.NONE);
-        accounting.counters(null, upstream);
-        forward(upstream, head, Unpooled.EMPTY_BUFFER);
     }
 
     private void useLatestSnapshot() {
@@ -134,17 +138,16 @@ public final class Exchange {
     }
 
     /** Goes on with a request that has waited. */
-    void resume(HeldRequest waited, RequestFilter rest) {
+    private void resume(RequestFilter rest) {
+        HeldRequest waited = Objects.requireNonNull(held);
         held = null;
+        subrequest = null;
         if (waited.awaitsRoutes()) {
             useLatestSnapshot();
         }
         ClientStream from = client();
         try {
-            resources
-                    .filterRunner()
-                    .of(this, from, snapshot(), waited.head(), facts, trusted)
-                    .resume(waited, rest);
+            dispatch(filtersFor(waited.head()).resume(waited, rest), waited.head(), Unpooled.EMPTY_BUFFER);
             if (client == from && awaitsBody) {
                 from.advance();
                 flushEndpoint();
@@ -158,26 +161,76 @@ public final class Exchange {
         }
     }
 
-    /** Sets what the request counts for. */
-    void counts(@Nullable RequestCounters counters, @Nullable Route route) {
-        accounting.counters(counters, route == null ? null : route.upstream());
+    private FilterRunner filtersFor(RequestHead head) {
+        return pool.filters.of(client(), accounting.forwardedClient(), snapshot(), head, facts, trusted);
     }
 
-    /** The request has to wait before it is forwarded. */
-    void hold(HeldRequest waiting) {
+    /** Holds, forwards or refuses the request, as its filters have just decided. */
+    private void dispatch(boolean passes, RequestHead head, ByteBuf in) {
+        FilterRunner filters = pool.filters;
+        HeldRequest waiting = filters.held();
+        Upstream upstream = filters.upstream();
+        LocalReply refusal = filters.reply();
+        accounting.counters(filters.counters(), upstream);
+        filters.clear();
+        if (waiting != null) {
+            hold(waiting);
+        } else if (passes && upstream != null) {
+            forward(upstream, head, in);
+        } else {
+            // The connection can stay open if the whole body has arrived.
+            request.begin(head, true);
+            reply(request.skip(in, client().alloc()) ? Objects.requireNonNull(refusal) : LocalReply.BAD_BODY);
+        }
+    }
+
+    private void hold(HeldRequest waiting) {
         held = waiting;
+        waiting.onResume(continuation);
         request.begin(waiting.head(), true);
         charge();
+        SubrequestStream question = waiting.question();
+        if (question != null) {
+            // It needs a task of its own, because the exchanges of a loop share their buffers.
+            resources.loop().executor().execute(() -> resources.guarded(() -> ask(waiting, question)));
+        }
     }
 
-    /** Does not forward the request, but replies to it. The connection can stay open if the whole body has arrived. */
-    void refuse(LocalReply own, RequestHead head, ByteBuf in) {
-        request.begin(head, true);
-        reply(request.skip(in, client().alloc()) ? own : LocalReply.BAD_BODY);
+    private void ask(HeldRequest waiting, SubrequestStream question) {
+        if (held != waiting) {
+            return;
+        }
+        Upstream upstream = question.findUpstream(resources.context().snapshot());
+        RequestHead head =
+                upstream == null ? null : question.begin(resources.loop().tick());
+        if (upstream != null && head != null) {
+            subrequest = pool.take();
+            subrequest.beginSubrequest(upstream, question, head);
+        }
+    }
+
+    /** Starts with a request of a filter, which has no body and needs no route. Its forwarding headers count. */
+    private void beginSubrequest(Upstream upstream, SubrequestStream from, RequestHead head) {
+        client = from;
+        snapshot = resources.context().snapshot();
+        trusted = true;
+        endpoint = null;
+        facts.take(head, resources.requestIds());
+        facts.logged = new LogFilter(false, 0);
+        facts.isQuestion = from.isQuestion();
+        progress.begin(now());
+        accounting.begin(from, head, facts, now(), TrustedNetworks.NONE);
+        accounting.counters(null, upstream);
+        forward(upstream, head, Unpooled.EMPTY_BUFFER);
+    }
+
+    /** Returns null as soon as the subrequest has ended, because its exchange may then be serving another client. */
+    private @Nullable Exchange runningSubrequest() {
+        return subrequest != null && held != null && subrequest.client == held.question() ? subrequest : null;
     }
 
     /** Sends the request to an endpoint of its route, or to its responder. */
-    void forward(Upstream upstream, RequestHead head, ByteBuf in) {
+    private void forward(Upstream upstream, RequestHead head, ByteBuf in) {
         ClientStream from = client();
         Responder responder = facts.responder;
         // The endpoint may turn out to speak either version of HTTP. The body then gets its chunks when it is sent.
@@ -188,7 +241,7 @@ public final class Exchange {
         Upstream among = facts.isQuestion ? upstream.copy() : upstream;
         search.begin(among, snapshot().connectTimeout(upstream), from.peer(), from.listener(), head.hasBody());
         search.describe(head, proxies());
-        facts.inTree(from, upstream, forwardedClient(), trusted);
+        facts.inTree(from.listener().forParents(), upstream, accounting.clientAddress(), trusted);
         try {
             boolean oneRequest = search.usesConnectionOnce(head, facts.connectionLogin || from.bound() != null);
             RequestWriter.write(head, from.peer(), trusted, facts, oneRequest, request.headBuffer());
@@ -198,10 +251,13 @@ public final class Exchange {
             return;
         }
         if (responder != null) {
-            InetAddress address =
-                    ForwardedClient.of(head, proxies(), from.peer().inet());
             send(new ResponderStream(
-                    resources, this, responder, request, address, from.peer().secure()));
+                    resources,
+                    this,
+                    responder,
+                    request,
+                    accounting.clientAddress(),
+                    from.peer().secure()));
             charge();
             return;
         }
@@ -212,7 +268,7 @@ public final class Exchange {
         if (awaitsBody) {
             awaitsBodySinceNanos = now();
         } else {
-            search.start(from.bound(), facts);
+            findEndpoint();
         }
     }
 
@@ -221,7 +277,7 @@ public final class Exchange {
         if (awaitsBody && in.isReadable()) {
             ClientStream from = client();
             request.inspect(in);
-            search.start(from.bound(), facts);
+            findEndpoint();
             if (client != from) {
                 return;
             }
@@ -233,7 +289,7 @@ public final class Exchange {
         }
         try {
             long before = request.dataBytes();
-            request.forward(in, to, client().alloc(), now());
+            sendBody(to, request.nextPart(in, client().alloc(), now()));
             if (request.dataBytes() > before || request.done()) {
                 progress.advanced(now());
             }
@@ -251,8 +307,19 @@ public final class Exchange {
     public void endBody(byte[] trailers) {
         EndpointStream to = endpoint;
         if (to != null && request.awaitsEnd()) {
-            request.end(trailers, to, client().alloc(), now());
+            sendBody(to, request.lastPart(trailers, client().alloc(), now()));
             progress.advanced(now());
+        }
+    }
+
+    private void sendBody(EndpointStream to, @Nullable ByteBuf part) {
+        boolean done = request.done();
+        boolean last = done && request.trailers().length == 0;
+        if (part != null) {
+            to.body(part, last);
+        }
+        if (done && (part == null || !last)) {
+            to.bodyEnd(request.trailers());
         }
     }
 
@@ -281,10 +348,346 @@ public final class Exchange {
         flushEndpoint();
     }
 
-    /** The client takes no more of the response, so the rest of it stays in the connection to the endpoint. */
-    void responseWaits(Channel endpointChannel, long remainingBytes) {
-        ticket.responseWaits();
-        paused.begin(client().holder(), endpointChannel, remainingBytes);
+    /** What is known about the request. */
+    public RequestFacts facts() {
+        return facts;
+    }
+
+    /** Returns the decisions about the connection to the endpoint. */
+    public EndpointSearch search() {
+        return search;
+    }
+
+    // ---- Finding an endpoint
+
+    private void findEndpoint() {
+        BoundConnections.Connection bound = facts.isQuestion ? null : search.takeBound(client().bound());
+        if (bound == null) {
+            tryNextEndpoint();
+        } else {
+            facts.connectionLogin = true;
+            send(pool.connector(EndpointProtocol.HTTP).reuse(bound, this));
+        }
+    }
+
+    /** If no endpoint is left and no connection is being opened, the request waits or gets the last failure. */
+    private void tryNextEndpoint() {
+        Endpoint next = search.attempt().next();
+        if (next != null) {
+            use(next);
+        } else if (!search.isConnecting() && !search.awaitPort(this::useAgain)) {
+            LocalReply failure = search.waitOrGiveUp(this::recheckQueued);
+            if (failure != null) {
+                reply(failure);
+            }
+        }
+    }
+
+    private void recheckQueued() {
+        Upstream latest = search.latestUpstream();
+        LocalReply failure = search.reasonToStopWaiting(latest);
+        if (failure != null) {
+            reply(failure);
+        } else if (latest != null && search.takeTurn(latest)) {
+            tryNextEndpoint();
+        }
+    }
+
+    private void use(Endpoint chosen) {
+        if (facts.isQuestion && !chosen.mayChangePath()) {
+            search.attempt().end(Outcome.ABANDONED);
+            reply(LocalReply.of(DestinationCheck.ANSWER_STATUS));
+            return;
+        }
+        EndpointStream idle =
+                search.needsNewConnection() ? null : connector().reuse(chosen, this, search.maxIdleNanos());
+        if (idle == null) {
+            connect(chosen);
+        } else {
+            search.reused(chosen);
+            send(idle);
+        }
+    }
+
+    private void useAgain(Endpoint chosen) {
+        search.attempt().again(chosen);
+        use(chosen);
+    }
+
+    private void connect(Endpoint chosen) {
+        ConnectRace.Entrant entrant = search.connecting(chosen);
+        entrant.by(connector().connect(search.upstream(), chosen, this, search.connectTimeout()));
+    }
+
+    private Connector connector() {
+        return pool.connector(search.upstream().connection().protocol());
+    }
+
+    /** Sends the request on a connection that has just been opened. */
+    public void connected(EndpointStream connection) {
+        search.connected(connection);
+        send(connection);
+    }
+
+    /** Continues with the next endpoint after a connection could not be opened. */
+    public void connectFailed(EndpointState to, Throwable cause) {
+        search.connectFailed(to, cause);
+        tryNextEndpoint();
+    }
+
+    /** Sends the request to the endpoint that was found. */
+    private void send(EndpointStream to) {
+        endpoint = to;
+        progress.advanced(now());
+        request.markSent(now());
+        to.send(request);
+        to.flush();
+        // If awaitsBody is set, this was called from forwardBody(), which sends the body when this returns.
+        if (!request.done() && !awaitsBody) {
+            client().advance();
+            to.flush();
+        }
+    }
+
+    // ---- The response
+
+    /** Forwards an interim response (1xx). Some applications send many of them to show that they are still working. */
+    public void interimResponse(ResponseHead head) {
+        progress.interim();
+        if (facts.modern && !isPreflight()) {
+            facts.responseEdits.dropReserved(head.lines);
+            client().interim(head);
+            written();
+        }
+    }
+
+    private boolean isPreflight() {
+        return facts.rewritten != null && facts.rewritten.isPreflight();
+    }
+
+    /**
+     * Forwards the head of the final response.
+     *
+     * @param body is set up to read the body that follows
+     */
+    public void responseHead(ResponseHead head, MessageBody body) {
+        if (head.status < 300 && client().mustUpgrade()) {
+            fail(LocalReply.BAD_RESPONSE);
+            return;
+        }
+        DeclineReason declined = search.declined(head, facts.responseEdits);
+        if (declined != null && !progress.hasInterims()) {
+            dropEndpoint();
+            search.afterDecline(declined, head.status);
+            tryNextEndpoint();
+            return;
+        }
+        facts.responseEdits.dropReserved(head.lines);
+        search.setCookie(head, facts.responseEdits);
+        responded(head.status);
+        if (head.lines.contentLength == HeaderLines.NO_LENGTH) {
+            search.attempt().openEnded(head.isEventStream());
+        }
+        MessageBody framing = body;
+        if (facts.stages != null) {
+            try {
+                framing = facts.stages.head(head, body, facts.responseEdits, facts.isHead);
+            } catch (Throwable e) {
+                extensionFailed(e);
+                return;
+            }
+            charge();
+        }
+        progress.startResponse();
+        facts.connectionLogin |= head.connectionLogin;
+        EndpointStream from = endpoint;
+        answeredEarly = !request.done() || from == null || !from.isSent();
+        request.drop();
+        client().responseHead(head, facts, framing, request.done());
+        written();
+    }
+
+    /**
+     * Forwards a part of the response's body.
+     *
+     * @param part is released here
+     * @param last whether the response ends with it, trailer included
+     */
+    public void responseBody(ByteBuf part, boolean last) {
+        ticket.received(part.readableBytes());
+        ResponsePipeline stages = facts.stages;
+        if (stages != null && stages.transforms()) {
+            transform(stages, part, Step.CONTINUE);
+            return;
+        }
+        client().responseBody(part, last);
+        written();
+    }
+
+    /** The client's connection, if the body may go into it without passing {@link #responseBody}; else null. */
+    public @Nullable Channel bypass() {
+        return facts.stages != null && facts.stages.transforms() ? null : client().plainChannel();
+    }
+
+    /** So many bytes of the body went into the {@link #bypass}. */
+    public void bypassed(int bytes) {
+        client().countOut(bytes);
+        written();
+    }
+
+    /** Sends what the stages make of a part of the body. Returns false if the exchange has ended. */
+    private boolean transform(ResponsePipeline stages, ByteBuf part, Step step) {
+        ByteBuf output;
+        try {
+            output = stages.transform(part, step);
+        } catch (Throwable e) {
+            extensionFailed(e);
+            return false;
+        }
+        charge();
+        if (output != null) {
+            client().responseBody(output, false);
+        }
+        written();
+        return facts.stages == stages;
+    }
+
+    private void written() {
+        progress.advanced(now());
+        followClient();
+    }
+
+    /** Stops reading from the endpoint while the client takes no more. */
+    private void followClient() {
+        EndpointStream from = endpoint;
+        if (from != null && !client().isWritable()) {
+            from.setReading(false);
+            Channel own = from.ownChannel();
+            if (own != null) {
+                ticket.responseWaits();
+                paused.begin(client().holder(), own, from.remainingBytes());
+            }
+        }
+    }
+
+    /** Sends what waits for the client, also in the stages. */
+    public void flushResponse() {
+        ClientStream to = client();
+        ResponsePipeline stages = facts.stages;
+        if (stages != null && stages.needsFlush()) {
+            transform(stages, Unpooled.EMPTY_BUFFER, Step.FLUSH);
+        }
+        to.flush();
+        // Short pieces reach the socket only now.
+        followClient();
+    }
+
+    /**
+     * The response is complete.
+     *
+     * @param reusable whether the endpoint takes another request on the connection
+     * @param trailers trailer lines that were not part of the body, each with its CRLF; may be empty
+     */
+    public void responseEnd(EndpointStream connection, boolean reusable, byte[] trailers) {
+        forgetEndpoint();
+        search.attempt().end(Outcome.ANSWERED);
+        search.giveBack(connection, reusable && request.done() && !answeredEarly, facts.connectionLogin, client());
+        byte[] passed = isPreflight() ? new byte[0] : trailers;
+        ResponsePipeline stages = facts.stages;
+        if (stages == null || !stages.transforms()) {
+            client().responseEnd(passed);
+            finish(null);
+        } else if (transform(stages, Unpooled.EMPTY_BUFFER, Step.FINISH)) {
+            ByteBuf lastChunk = stages.framing().end(passed, client().alloc());
+            if (lastChunk != null) {
+                client().responseBody(lastChunk, true);
+            }
+            client().responseEnd(stages.framing().trailers());
+            finish(null);
+        }
+    }
+
+    /**
+     * The endpoint switched protocols (101). From now on bytes pass unchanged in both directions.
+     *
+     * @param afterHead bytes after the response's head; the caller releases them
+     * @return null if the exchange accepts the switch, else the fault as a constant text
+     */
+    public @Nullable String upgraded(ResponseHead head, EndpointStream connection, ByteBuf afterHead) {
+        String fault = UpgradedExchange.fault(head, facts, request.done() && connection.isSent());
+        if (fault != null) {
+            return fault;
+        }
+        facts.responseEdits.dropReserved(head.lines);
+        responded(head.status);
+        search.attempt().openEnded(true);
+        request.drop();
+        forgetEndpoint();
+        ticket.end(false);
+        ClientStream from = client();
+        UpgradedExchange upgrade = new UpgradedExchange(from, search.attempt(), accounting);
+        from.upgraded(head, upgrade, connection, afterHead, deadlines().tunnelIdle());
+        return null;
+    }
+
+    private void responded(int status) {
+        search.attempt().responded(status, request.endNanos(), client().peer().inet());
+        accounting.responded(status);
+    }
+
+    /**
+     * The endpoint's response is invalid. The caller closes the connection or stream.
+     *
+     * @param fault what is wrong, as a constant text
+     * @param excerpt the invalid bytes, see {@link io.scrimplb.proxy.http.MessageExcerpt}; may be empty
+     */
+    public void badResponse(@Nullable String fault, String excerpt) {
+        search.logBadResponse(String.valueOf(fault), excerpt);
+        forgetEndpoint();
+        fail(LocalReply.BAD_RESPONSE);
+    }
+
+    /** The endpoint's connection ended before the response did. Sends the request again if that is safe. */
+    public void endpointLost(EndpointStream connection) {
+        forgetEndpoint();
+        if (progress.responseStarted() || (progress.hasInterims() && facts.modern)) {
+            fail(LocalReply.UPSTREAM_RESET);
+        } else if (connection.answering()) {
+            badResponse("the connection ended inside the head", "");
+        } else if (!request.mayResend(connection.untouched())) {
+            fail(LocalReply.UPSTREAM_RESET);
+        } else {
+            Endpoint again = search.lost(connection);
+            if (again == null) {
+                tryNextEndpoint();
+            } else {
+                connect(again);
+            }
+        }
+    }
+
+    /** The endpoint has reset its HTTP/2 stream before the end of the response. */
+    public void endpointReset(EndpointStream stream, Http2Error code) {
+        ClientStream to = client();
+        if (!to.takesReset() || (stream.untouched() && request.mayResend(true))) {
+            endpointLost(stream);
+            return;
+        }
+        forgetEndpoint();
+        if (code == Http2Error.CANCEL) {
+            // A gRPC server does this at the deadline that the client has set.
+            search.attempt().end(Outcome.ABANDONED);
+        } else if (!progress.responseStarted()) {
+            accounting.failed(ErrorCause.UPSTREAM_RESET);
+        }
+        end(progress.responseStarted() ? ErrorCause.RESPONSE_CUT : ErrorCause.UPSTREAM_RESET);
+        to.reset(code);
+    }
+
+    /** The response ends with a gRPC status that blames the server. Call it between its head and its end. */
+    public void callFailed() {
+        search.attempt().failedAfterHead(client().peer().inet());
+        accounting.failed(ErrorCause.GRPC_ERROR);
     }
 
     /** The client takes more of the response again. */
@@ -298,16 +701,21 @@ public final class Exchange {
         }
     }
 
-    /** The client's connection or stream has ended. */
-    public void clientGone() {
-        paused.abandon();
-        dropEndpoint();
-        end(ErrorCause.CLIENT_ABORTED);
-    }
+    // ---- Deadlines and memory
 
     /** Checks the deadlines. Called at every sweep of the event loop. */
     public void sweep(long nowNanos) {
         accounting.lasts();
+        Exchange asking = runningSubrequest();
+        if (asking != null && asking.client instanceof SubrequestStream question) {
+            LocalReply exceeded = question.exceededLimit(nowNanos);
+            if (exceeded == null) {
+                asking.sweep(nowNanos);
+            } else {
+                asking.fail(exceeded);
+            }
+            return;
+        }
         if (held != null
                 && held.awaitsRoutes()
                 && !ticket.isQueued()
@@ -316,12 +724,16 @@ public final class Exchange {
         }
         if (awaitsBody && nowNanos - awaitsBodySinceNanos > BODY_START_NANOS) {
             awaitsBody = false;
-            search.start(client().bound(), facts);
+            findEndpoint();
             return;
         }
         EndpointStream from = endpoint;
         if (from == null) {
-            search.sweep(nowNanos);
+            if (search.attempt().isWaiting()) {
+                recheckQueued();
+            } else if (search.isSlow(nowNanos)) {
+                tryNextEndpoint();
+            }
             return;
         }
         search.attempt().age(nowNanos);
@@ -334,16 +746,36 @@ public final class Exchange {
         }
     }
 
+    /**
+     * Takes the request back from an endpoint whose host is gone, or after the application's timeout for retries. Nothing else is a reason,
+     * because the endpoint may be working at it. Returns whether the exchange has left the endpoint.
+     */
+    private boolean leftEndpoint(EndpointStream from) {
+        if (progress.responseStarted() || progress.hasInterims() || from.answering()) {
+            return false;
+        }
+        Attempt attempt = search.attempt();
+        attempt.waiting(request.endNanos(), request.done(), from.reused());
+        boolean gone = attempt.doubtsHost() && attempt.isHostGone(from.hostSilence());
+        if (request.mayResend(false) && (gone || attempt.isRetryDue(request.endNanos())) && attempt.hasBetter()) {
+            dropEndpoint();
+            attempt.end(Outcome.TIMEOUT);
+            tryNextEndpoint();
+            return true;
+        }
+        // While the endpoint is in the spec, its host may come back and answer.
+        if (gone && from.endpoint().retired()) {
+            fail(LocalReply.UPSTREAM_TIMEOUT);
+            return true;
+        }
+        return false;
+    }
+
     /** Ends the exchange if a trusted proxy has forwarded it for a banned client. */
     public void endForwarded(Predicate<InetAddress> banned) {
         if (accounting.isForwardedFor(banned)) {
             fail(LocalReply.BANNED);
         }
-    }
-
-    @Nullable
-    InetAddress forwardedClient() {
-        return accounting.forwardedClient();
     }
 
     /** Number of bytes of the request that wait for the endpoint. */
@@ -370,7 +802,9 @@ public final class Exchange {
     public long heapBytes() {
         HeldRequest waiting = held;
         EndpointStream to = endpoint;
+        Exchange asking = runningSubrequest();
         return Footprint.EXCHANGE
+                + (asking == null ? 0 : asking.heapBytes())
                 + endpointBytes
                 + (to == null ? 0 : to.codecBytes())
                 + (facts.stages == null ? 0 : facts.stages.heldBytes())
@@ -396,59 +830,14 @@ public final class Exchange {
         end(ErrorCause.MEMORY_LIMIT);
     }
 
-    /** What is known about the request. */
-    public RequestFacts facts() {
-        return facts;
-    }
-
-    /** Chooses the endpoint. New connections report to it. */
-    public EndpointSearch search() {
-        return search;
-    }
-
-    /** Takes what the endpoint answers. */
-    public ResponseRelay response() {
-        return response;
-    }
-
-    /** Sends the request to the endpoint that was found. */
-    void send(EndpointStream to) {
-        endpoint = to;
-        progress.advanced(now());
-        request.sendTo(to, now());
-        // If awaitsBody is set, this was called from forwardBody(), which sends the body when this returns.
-        if (!request.done() && !awaitsBody) {
-            client().advance();
-            to.flush();
-        }
-    }
-
-    /**
-     * Takes the request back from an endpoint whose host is gone, or after the application's timeout for retries. Nothing else is a reason,
-     * because the endpoint may be working at it. Returns whether the exchange has left the endpoint.
-     */
-    private boolean leftEndpoint(EndpointStream from) {
-        if (progress.responseStarted() || progress.hasInterims() || from.answering()) {
-            return false;
-        }
-        Attempt attempt = search.attempt();
-        attempt.waiting(request.endNanos(), request.done(), from.reused());
-        boolean gone = attempt.doubtsHost() && attempt.isHostGone(from.hostSilence());
-        if (request.mayResend(false) && (gone || attempt.isRetryDue(request.endNanos())) && attempt.hasBetter()) {
-            dropEndpoint();
-            attempt.end(Outcome.TIMEOUT);
-            search.next();
-            return true;
-        }
-        // While the endpoint is in the spec, its host may come back and answer.
-        if (gone && from.endpoint().retired()) {
-            fail(LocalReply.UPSTREAM_TIMEOUT);
-            return true;
-        }
-        return false;
-    }
-
     // ---- The end
+
+    /** The client's connection or stream has ended. */
+    public void clientGone() {
+        paused.abandon();
+        dropEndpoint();
+        end(ErrorCause.CLIENT_ABORTED);
+    }
 
     /** A response stage or a responder has thrown. No endpoint is to blame. */
     void extensionFailed(Throwable cause) {
@@ -471,7 +860,7 @@ public final class Exchange {
     }
 
     /** Replies with a response of the proxy itself, and ends the exchange. */
-    void reply(LocalReply reply) {
+    private void reply(LocalReply reply) {
         // After an invalid request nobody knows where the next one begins.
         boolean mayPersist =
                 request.done() && reply.cause() != ErrorCause.BAD_REQUEST && reply.cause() != ErrorCause.LISTENER_GONE;
@@ -485,14 +874,14 @@ public final class Exchange {
         try {
             LocalReply paged = facts.errorPages == null ? reply : facts.errorPages.page(reply, facts.prefersJson);
             LocalReply edited = ResponsePipeline.edited(paged, facts.responseEdits);
-            return facts.stages == null ? edited : facts.stages.reply(edited, facts);
+            return facts.stages == null ? edited : facts.stages.reply(edited, facts.prefersJson, facts.requestId());
         } catch (Throwable e) {
             resources.logFailure(e);
             return ResponsePipeline.edited(LocalReply.INTERNAL_ERROR, facts.responseEdits);
         }
     }
 
-    void finish(@Nullable ErrorCause cause) {
+    private void finish(@Nullable ErrorCause cause) {
         ClientStream to = client();
         boolean requestRead = request.done();
         end(cause);
@@ -500,7 +889,7 @@ public final class Exchange {
     }
 
     /** Counts and logs the exchange, and makes it free for another request. */
-    void end(@Nullable ErrorCause cause) {
+    private void end(@Nullable ErrorCause cause) {
         awaitsBody = false;
         ticket.end(cause == null);
         paused.end();
@@ -514,22 +903,27 @@ public final class Exchange {
         facts.drop();
         endpointBytes = 0;
         charge();
-        from.forget(this);
-        resources.giveBack(this);
+        from.forgetExchange();
+        pool.giveBack(this);
     }
 
     /** The endpoint's stream has ended, or belongs to somebody else now. */
-    void forgetEndpoint() {
+    private void forgetEndpoint() {
         endpoint = null;
         paused.end();
     }
 
     /** Stops the request at its endpoint, or stops waiting for one. */
-    void dropEndpoint() {
+    private void dropEndpoint() {
         EndpointStream to = endpoint;
         HeldRequest waiting = held;
+        Exchange asking = runningSubrequest();
         endpoint = null;
         held = null;
+        subrequest = null;
+        if (asking != null) {
+            resources.guarded(asking::clientGone);
+        }
         if (to != null) {
             to.abandon();
         } else if (waiting != null) {
@@ -544,29 +938,98 @@ public final class Exchange {
         return trusted ? snapshot().trusted(client().listener()) : TrustedNetworks.NONE;
     }
 
-    RequestPacer.Ticket ticket() {
-        return ticket;
-    }
-
-    @Nullable
-    EndpointStream endpoint() {
-        return endpoint;
-    }
-
-    long now() {
+    private long now() {
         return resources.loop().now();
     }
 
-    ClientStream client() {
+    private ClientStream client() {
         return Objects.requireNonNull(client, "the exchange has ended");
     }
 
     /** Those of the request's application. Only after it was forwarded. */
-    Snapshot.Deadlines deadlines() {
+    private Snapshot.Deadlines deadlines() {
         return snapshot().deadlines(search.upstream());
     }
 
-    Snapshot snapshot() {
+    private Snapshot snapshot() {
         return Objects.requireNonNull(snapshot, "the exchange has ended");
+    }
+
+    /** Provides connections to endpoints for one protocol. One for each event loop, and used only on that loop. */
+    public interface Connector {
+
+        /**
+         * Takes an existing connection.
+         *
+         * @param maxIdleNanos longest time that it may have been idle
+         * @return null if there is none
+         */
+        @Nullable
+        EndpointStream reuse(Endpoint endpoint, Exchange exchange, long maxIdleNanos);
+
+        /** Takes a connection that {@link EndpointStream#bind} has reserved. Only HTTP/1.1 supports this. */
+        default EndpointStream reuse(BoundConnections.Connection bound, Exchange exchange) {
+            throw new UnsupportedOperationException();
+        }
+
+        /**
+         * Opens a connection and reports to the exchange: {@link Exchange#connected} or {@link
+         * Exchange#connectFailed}. Only an immediate failure is reported before this method returns.
+         */
+        PendingConnection connect(Upstream upstream, Endpoint endpoint, Exchange exchange, Duration timeout);
+    }
+
+    /** Creates and reuses the exchanges of one event loop. Only used on that loop. */
+    public static final class Pool {
+        /** Ended exchanges to keep for later requests. */
+        private static final int MAX_SPARE_EXCHANGES = 256;
+
+        /** An exchange that has grown beyond this is not kept. */
+        private static final int MAX_SPARE_BYTES = 6 * 1024;
+
+        /** The kept exchanges take at most this part of the loop's share of the heap. */
+        private static final int SPARE_PART = 8;
+
+        private final ExchangeResources resources;
+        private final FilterRunner filters;
+        private final Map<EndpointProtocol, Connector> connectors = new EnumMap<>(EndpointProtocol.class);
+        private final ArrayDeque<Exchange> spare = new ArrayDeque<>();
+        private final long maxSpare;
+
+        public Pool(Loop loop, ProxyContext context) {
+            this.resources = new ExchangeResources(loop, context);
+            this.filters = new FilterRunner(resources);
+            this.maxSpare = Math.min(
+                    MAX_SPARE_EXCHANGES, loop.memory().budget().share(Area.HEAP) / SPARE_PART / MAX_SPARE_BYTES);
+        }
+
+        public ExchangeResources resources() {
+            return resources;
+        }
+
+        /** Sets how to connect to endpoints that speak a protocol. Call before the first exchange. */
+        public void setConnector(EndpointProtocol protocol, Connector by) {
+            connectors.put(protocol, by);
+        }
+
+        private Connector connector(EndpointProtocol protocol) {
+            Connector found = connectors.get(protocol);
+            if (found == null) {
+                throw new IllegalStateException("no connections to endpoints that speak " + protocol);
+            }
+            return found;
+        }
+
+        /** An exchange for the next request. Call {@link Exchange#begin} at once. */
+        public Exchange take() {
+            Exchange exchange = spare.pollLast();
+            return exchange == null ? new Exchange(this) : exchange;
+        }
+
+        private void giveBack(Exchange exchange) {
+            if (spare.size() < maxSpare && exchange.heapBytes() <= MAX_SPARE_BYTES) {
+                spare.addLast(exchange);
+            }
+        }
     }
 }

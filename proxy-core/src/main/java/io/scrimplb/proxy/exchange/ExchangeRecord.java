@@ -17,6 +17,7 @@ import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -91,6 +92,11 @@ public final class ExchangeRecord {
     @Nullable
     InetAddress forwardedClient() {
         return forwarded ? address : null;
+    }
+
+    /** Returns the address that a trusted peer has forwarded, or else the address of the peer. */
+    InetAddress clientAddress() {
+        return Objects.requireNonNull(address);
     }
 
     boolean isForwardedFor(Predicate<InetAddress> clients) {

@@ -1,7 +1,5 @@
 package io.scrimplb.proxy.exchange;
 
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.filter.LogFilter;
@@ -31,11 +29,10 @@ import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,15 +41,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class FilterRunner extends ParsedRequest {
     private static final String TOO_LATE = "a FilteredRequest is used after its filter has returned";
-    private static final String FILE_HEADER = LocalContent.FILE_HEADER.toLowerCase(Locale.ROOT);
 
     private final ExchangeResources resources;
     private final Loop loop;
+    private final Supplier<Snapshot> latestSnapshot;
     private final RequestRouter router = new RequestRouter();
     private final AltSvc altSvc = new AltSvc();
 
     // The request that passes at the moment.
-    private @Nullable Exchange exchange;
+    private @Nullable InetAddress forwarded;
     private @Nullable ClientStream stream;
     private @Nullable Snapshot snapshot;
     private @Nullable RequestHead head;
@@ -63,20 +60,21 @@ final class FilterRunner extends ParsedRequest {
     private @Nullable LocalReply reply;
     private @Nullable HeldRequest held;
 
-    FilterRunner(ExchangeResources resources, Loop loop) {
+    FilterRunner(ExchangeResources resources) {
         this.resources = resources;
-        this.loop = loop;
+        this.loop = resources.loop();
+        this.latestSnapshot = () -> resources.context().snapshot();
     }
 
     /** Sets the request for {@link #begin} or {@link #resume}. */
     FilterRunner of(
-            Exchange passing,
             ClientStream from,
+            @Nullable InetAddress forwardedClient,
             Snapshot current,
             RequestHead parsed,
             RequestFacts known,
             boolean trustedPeer) {
-        exchange = passing;
+        forwarded = forwardedClient;
         stream = from;
         snapshot = current;
         head = parsed;
@@ -89,8 +87,8 @@ final class FilterRunner extends ParsedRequest {
     }
 
     /** Forgets the request, so that an idle loop keeps no old snapshot, and a late call of a filter reaches no other request. */
-    private void clear() {
-        exchange = null;
+    void clear() {
+        forwarded = null;
         stream = null;
         snapshot = null;
         head = null;
@@ -100,21 +98,16 @@ final class FilterRunner extends ParsedRequest {
     }
 
     /**
-     * Takes a new request to its route, and tells the exchange what becomes of it.
+     * Takes a new request to its route, and returns whether it may be forwarded.
      *
-     * @param in bytes after the head
+     * @param mayStart false to suspend the request before its first filter
      */
-    void begin(ByteBuf in) {
-        if (resources.context().routesExpired(loop.now())) {
+    boolean begin(boolean mayStart) {
+        if (!mayStart || resources.context().routesExpired(loop.now())) {
             var unused = suspend(() -> {});
+            return false;
         }
-        go(held == null && mayBegin(), in);
-    }
-
-    /** Suspends a new request before its first filter. Call it instead of {@link #begin}. */
-    void postpone() {
-        suspend(() -> {});
-        go(false, Unpooled.EMPTY_BUFFER);
+        return mayBegin();
     }
 
     /**
@@ -135,7 +128,6 @@ final class FilterRunner extends ParsedRequest {
 
     private boolean mayBegin() {
         removeIdentity();
-        InetAddress forwarded = Objects.requireNonNull(exchange).forwardedClient();
         reply = resources
                 .context()
                 .bans()
@@ -164,37 +156,48 @@ final class FilterRunner extends ParsedRequest {
      * Goes on with a request that has waited.
      *
      * @param rest the end of the filter that let it wait
+     * @return whether the request may be forwarded
      */
-    void resume(HeldRequest waited, RequestFilter rest) {
+    boolean resume(HeldRequest waited, RequestFilter rest) {
         if (waited.awaitsRoutes()) {
-            begin(Unpooled.EMPTY_BUFFER);
-            return;
+            return begin(true);
         }
         route = waited.route();
         FilterChain chain = waited.chain();
-        boolean passes = passes(rest, chain, waited.next() - 1)
+        return passes(rest, chain, waited.next() - 1)
                 && passes(chain, waited.next())
                 && (route == null ? route() : passesDestination(route));
-        go(passes, Unpooled.EMPTY_BUFFER);
     }
 
-    /** @param passes whether the request goes to an application */
-    private void go(boolean passes, ByteBuf in) {
-        Exchange passing = Objects.requireNonNull(exchange);
-        RequestHead of = head();
-        Route found = route;
-        LocalReply own = reply;
-        HeldRequest waiting = held;
-        RequestCounters counters = found == null ? unrouted() : found.counters();
-        passing.counts(facts().isQuestion ? null : counters, found);
-        clear();
-        if (waiting != null) {
-            passing.hold(waiting);
-        } else if (passes && found != null) {
-            passing.forward(found.upstream(), of, in);
-        } else {
-            passing.refuse(Objects.requireNonNull(own), of, in);
+    /** Returns the suspended request if it has to wait, and null otherwise. */
+    @Nullable
+    HeldRequest held() {
+        return held;
+    }
+
+    /** Returns the reply to a request that neither passes nor waits. */
+    @Nullable
+    LocalReply reply() {
+        return reply;
+    }
+
+    /** Returns the application of the request's route, or null if it has no route. */
+    @Nullable
+    Upstream upstream() {
+        return route == null ? null : route.upstream();
+    }
+
+    /** Returns the counters for the request, or null if it is only a question or its listener is gone. */
+    @Nullable
+    RequestCounters counters() {
+        if (facts().isQuestion) {
+            return null;
         }
+        if (route != null) {
+            return route.counters();
+        }
+        RouteTable routes = snapshot().routes(stream().listener());
+        return routes == null ? null : routes.unrouted();
     }
 
     private boolean route() {
@@ -209,12 +212,6 @@ final class FilterRunner extends ParsedRequest {
             return passesAsQuestion(found);
         }
         return (filters == null || passes(filters, 0)) && passesDestination(found);
-    }
-
-    /** The request's {@link LocalContent#FILE_HEADER} if it comes from a parent; else null. */
-    @Nullable
-    String checkedByParent() {
-        return fromParent() ? head().firstValue(FILE_HEADER) : null;
     }
 
     /** Tells a parent the result of the rewrites. Returns whether the question goes on to an endpoint, which adds its own answer. */
@@ -254,7 +251,7 @@ final class FilterRunner extends ParsedRequest {
             RouteTable routes = ofClients != null
                     ? ofClients
                     : Objects.requireNonNull(snapshot().routes(stream().listener()));
-            known.destination = DestinationCheck.of(found, routes, this, known.rewritten);
+            known.destination = DestinationCheck.of(found, routes, latestSnapshot, this, known.rewritten);
         }
         DestinationCheck check = known.destination;
         if (check == null) {
@@ -320,12 +317,6 @@ final class FilterRunner extends ParsedRequest {
             resources.guarded(waiting::abandon);
         }
         return LocalReply.INTERNAL_ERROR;
-    }
-
-    /** Counts a request without a route; null if the listener is gone. */
-    private @Nullable RequestCounters unrouted() {
-        RouteTable routes = snapshot().routes(stream().listener());
-        return routes == null ? null : routes.unrouted();
     }
 
     // ---- For filters
@@ -446,35 +437,24 @@ final class FilterRunner extends ParsedRequest {
         if (held != null || reply != null) {
             throw new IllegalStateException("the request waits already, or is answered");
         }
-        HeldRequest waiting = new HeldRequest(loop, Objects.requireNonNull(exchange), head().copy(), abandoned);
+        HeldRequest waiting = new HeldRequest(loop, head().copy(), abandoned);
         held = waiting;
         return waiting;
     }
 
     @Override
-    public void ask(Subrequest question, Function<LocalReply, RequestFilter> then) {
-        ask(question, null, then);
-    }
-
-    /** @param askedMethod see {@link SubrequestStream} */
-    void ask(Subrequest question, @Nullable String askedMethod, Function<LocalReply, RequestFilter> then) {
+    public void ask(Subrequest question, @Nullable String askedMethod, Function<LocalReply, RequestFilter> then) {
         CompletableFuture<LocalReply> answer = new CompletableFuture<>();
-        var asking = new SubrequestStream(
-                resources, question, askedMethod, stream(), client(), facts().requestId(), answer::complete);
+        var asking =
+                new SubrequestStream(question, askedMethod, stream(), client(), facts().requestId(), answer::complete);
         HeldRequest waiting = suspend(asking::abort);
         waiting.awaits(asking);
         var unused = answer.thenAccept(result -> waiting.resume(then.apply(result)));
-        loop.executor().execute(() -> resources.guarded(asking::begin));
     }
 
-    /** Whether a responder answers the request instead of an endpoint. */
-    boolean hasResponder() {
+    @Override
+    public boolean hasResponder() {
         return facts().responder != null;
-    }
-
-    /** The applications of the latest snapshot, which may be newer than the snapshot of the request. */
-    Map<String, Upstream> latestUpstreams() {
-        return resources.context().snapshot().upstreams();
     }
 
     private ClientStream stream() {

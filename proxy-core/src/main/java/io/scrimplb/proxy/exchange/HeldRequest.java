@@ -8,12 +8,12 @@ import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.RequestPacer;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A request that waits for a filter or for valid routes, and the place where it goes on. Used on its event loop, except {@link #resume}. */
 final class HeldRequest implements SuspendedRequest {
     private final Loop loop;
-    private final Exchange exchange;
 
     private final Runnable abandoned;
     /** Null after the client has gone. A filter may keep this object for longer, and the memory budget no longer counts it. */
@@ -22,13 +22,13 @@ final class HeldRequest implements SuspendedRequest {
     private @Nullable SubrequestStream question;
     private @Nullable FilterChain chain;
     private @Nullable Route route;
+    private @Nullable Consumer<RequestFilter> continuation;
     private int next;
     private boolean over;
 
     /** @param head a copy that later requests do not change */
-    HeldRequest(Loop loop, Exchange exchange, RequestHead head, Runnable abandoned) {
+    HeldRequest(Loop loop, RequestHead head, Runnable abandoned) {
         this.loop = loop;
-        this.exchange = exchange;
         this.head = head;
         this.abandoned = abandoned;
     }
@@ -45,13 +45,18 @@ final class HeldRequest implements SuspendedRequest {
         route = found;
     }
 
+    /** Sets what {@link #resume} runs. Call it in the same task of the event loop that suspended the request. */
+    void onResume(Consumer<RequestFilter> action) {
+        continuation = action;
+    }
+
     @Override
     public void resume(RequestFilter rest) {
         loop.executor().execute(() -> {
             if (!over) {
                 over = true;
                 loop.tick();
-                exchange.resume(this, rest);
+                Objects.requireNonNull(continuation).accept(rest);
             }
         });
     }
@@ -77,6 +82,11 @@ final class HeldRequest implements SuspendedRequest {
     /** Makes the memory of a subrequest count for this request's client. */
     void awaits(SubrequestStream asking) {
         question = asking;
+    }
+
+    @Nullable
+    SubrequestStream question() {
+        return question;
     }
 
     long heapBytes() {

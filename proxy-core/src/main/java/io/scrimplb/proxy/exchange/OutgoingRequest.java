@@ -130,45 +130,33 @@ public final class OutgoingRequest {
         }
     }
 
-    /** Sends the head and the kept part of the body. */
-    void sendTo(EndpointStream endpoint, long nowNanos) {
+    /** Records that the head and the kept part of the body are being sent to an endpoint. */
+    void markSent(long nowNanos) {
         endNanos = nowNanos;
-        endpoint.send(this);
-        endpoint.flush();
     }
 
-    /** Forwards more of the body. The caller flushes. */
-    void forward(ByteBuf in, EndpointStream endpoint, ByteBufAllocator allocator, long nowNanos)
-            throws MalformedBodyException {
-        forward(take(in, allocator), endpoint, nowNanos);
+    /** Consumes more of the body. Returns the bytes that the caller has to send, or null if there are none. */
+    @Nullable
+    ByteBuf nextPart(ByteBuf in, ByteBufAllocator allocator, long nowNanos) throws MalformedBodyException {
+        return recordPart(take(in, allocator), nowNanos);
     }
 
-    /**
-     * Ends a body that ends with the client's stream. The caller flushes.
-     *
-     * @param trailers allowed trailer lines, each with its CRLF; may be empty
-     */
-    void end(byte[] trailers, EndpointStream endpoint, ByteBufAllocator allocator, long nowNanos) {
-        forward(body.end(trailers, allocator), endpoint, nowNanos);
+    /** Like {@link #nextPart}, but ends a body that lasts until the end of the client's stream. */
+    @Nullable
+    ByteBuf lastPart(byte[] trailers, ByteBufAllocator allocator, long nowNanos) {
+        return recordPart(body.end(trailers, allocator), nowNanos);
     }
 
-    private void forward(@Nullable ByteBuf part, EndpointStream endpoint, long nowNanos) {
-        boolean done = body.done();
-        if (done) {
+    private @Nullable ByteBuf recordPart(@Nullable ByteBuf part, long nowNanos) {
+        if (body.done()) {
             endNanos = nowNanos;
+            moreSent = true;
         }
-        if (part == null && !done) {
-            return;
-        }
-        moreSent = true;
-        boolean last = done && body.trailers().length == 0;
         if (part != null) {
             keep(part);
-            endpoint.body(part, last);
+            moreSent = true;
         }
-        if (done && (part == null || !last)) {
-            endpoint.bodyEnd(body.trailers());
-        }
+        return part;
     }
 
     private void keep(ByteBuf part) {

@@ -84,11 +84,10 @@ public final class RequestFacts {
     byte @Nullable [] treeClient;
 
     /** Notes the request's client and its place in a tree. The top decides who the client is; the levels below don't know its trusted proxies. */
-    void inTree(ClientStream from, Upstream to, @Nullable InetAddress named, boolean trusted) {
-        fromParent = from.listener().forParents();
+    void inTree(boolean sentByParent, Upstream to, InetAddress client, boolean trusted) {
+        fromParent = sentByParent;
         if (trusted) {
-            forwardedClient = ClientPeer.literal(named == null ? from.peer().inet() : named)
-                    .getBytes(StandardCharsets.US_ASCII);
+            forwardedClient = ClientPeer.literal(client).getBytes(StandardCharsets.US_ASCII);
             treeClient = fromParent || to.levelsBelow() > 0 ? forwardedClient : null;
         }
     }

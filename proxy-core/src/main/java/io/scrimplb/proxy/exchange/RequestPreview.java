@@ -104,8 +104,8 @@ public final class RequestPreview extends ParsedRequest {
         if (found == null) {
             reply = router.reply();
         } else if (passes(found.filters(), true)) {
-            passDestination(
-                    DestinationCheck.of(found, Objects.requireNonNull(snapshot.routes(listener)), this, rewritten));
+            passDestination(DestinationCheck.of(
+                    found, Objects.requireNonNull(snapshot.routes(listener)), () -> snapshot, this, rewritten));
         }
     }
 
@@ -163,6 +163,7 @@ public final class RequestPreview extends ParsedRequest {
     }
 
     /** Whether a responder would answer in place of an endpoint. */
+    @Override
     public boolean hasResponder() {
         return hasResponder;
     }

@@ -145,23 +145,6 @@ public final class RequestWriter {
         out.crlf();
     }
 
-    /** Whether header lines of a {@linkplain HeaderField kind} are forwarded as they are, whatever the host and body of the request. */
-    static boolean passes(int kind, boolean trusted) {
-        return switch (kind) {
-            case HeaderField.OTHER,
-                    HeaderField.ACCEPT,
-                    HeaderField.USER_AGENT,
-                    HeaderField.AUTHORIZATION,
-                    HeaderField.AUTHENTICATE -> true;
-            case HeaderField.X_FORWARDED_PROTO,
-                    HeaderField.X_FORWARDED_HOST,
-                    HeaderField.X_FORWARDED_PORT,
-                    HeaderField.CLIENT_ADDRESS,
-                    HeaderField.OTHER_FORWARDING -> trusted;
-            default -> false;
-        };
-    }
-
     /** Copies the lines that may pass. Copies neighbours together, which is faster. */
     private static void copyLines(
             RequestHead head, boolean trusted, boolean withHost, @Nullable HeaderEdits edits, HeadBuffer out) {
@@ -172,7 +155,7 @@ public final class RequestWriter {
             boolean passes = switch (lines.kind[i]) {
                 case HeaderField.HOST -> withHost;
                 case HeaderField.TRAILER -> head.unknownLength();
-                default -> passes(lines.kind[i], trusted);
+                default -> HeaderField.isForwarded(lines.kind[i], trusted);
             };
             if (passes && (edits == null || !edits.drops(head.bytes, lines.nameStart[i], lines.nameEnd[i]))) {
                 if (runStart < 0) {

@@ -104,7 +104,7 @@ final class ResponderStream implements EndpointStream {
         }
         if (exchange != null) {
             exchange.charge();
-            exchange.response().flush();
+            exchange.flushResponse();
         }
         inTurn = false;
         settle();
@@ -278,7 +278,7 @@ final class ResponderStream implements EndpointStream {
             if (exchange != null && continueDue && !headSent) {
                 continueDue = false;
                 resources.responseHead().parse(CONTINUE, CONTINUE.length);
-                exchange.response().interim(resources.responseHead());
+                exchange.interimResponse(resources.responseHead());
             }
         }
 
@@ -299,7 +299,7 @@ final class ResponderStream implements EndpointStream {
             head.set(status, headers, contentLength);
             headSent = true;
             if (exchange != null) {
-                exchange.response().head(head, response);
+                exchange.responseHead(head, response);
                 forward(null);
             }
         }
@@ -337,10 +337,10 @@ final class ResponderStream implements EndpointStream {
 
         private void forward(@Nullable ByteBuf part) {
             if (part != null) {
-                Objects.requireNonNull(exchange).response().body(part, response.done());
+                Objects.requireNonNull(exchange).responseBody(part, response.done());
             }
             if (exchange != null && response.done()) {
-                exchange.response().end(ResponderStream.this, false, TrailerFields.NONE);
+                exchange.responseEnd(ResponderStream.this, false, TrailerFields.NONE);
             }
         }
 

@@ -116,11 +116,11 @@ final class ResponsePipeline implements ResponseStage.Response {
     }
 
     /** Takes a whole reply of the proxy through the stages, unless they have failed on another response. */
-    LocalReply reply(LocalReply reply, RequestFacts facts) {
+    LocalReply reply(LocalReply reply, boolean json, String requestId) {
         if (status != 0) {
             return reply;
         }
-        LocalReply page = reply.withPage(facts.prefersJson, facts.requestId());
+        LocalReply page = reply.withPage(json, requestId);
         ByteBuffer body = Objects.requireNonNull(page.body());
         HeaderEdits ofStages = HeaderEdits.ofResponse();
         cause = page.cause();
@@ -143,18 +143,18 @@ final class ResponsePipeline implements ResponseStage.Response {
      * @param source reads the endpoint's body
      * @return what the client's stream has to set up for its framing
      */
-    MessageBody head(ResponseHead head, MessageBody source, RequestFacts facts) {
+    MessageBody head(ResponseHead head, MessageBody source, HeaderEdits responseEdits, boolean isHead) {
         runStages(
                 head.status,
                 head.lines.toList(line -> head.passes(line, null)),
                 head.lines.contentLength,
-                facts.responseEdits);
+                responseEdits);
         if (!transforms()) {
             return source;
         }
-        source.contentOf(head, facts.isHead);
+        source.contentOf(head, isHead);
         head.dropFraming();
-        if (head.bodiless(facts.isHead)) {
+        if (head.bodiless(isHead)) {
             close();
         }
         measure();
@@ -206,13 +206,9 @@ final class ResponsePipeline implements ResponseStage.Response {
         }
     }
 
-    /** Ends the transformed body, and returns the trailer lines that are not part of it. */
-    byte[] end(byte[] trailers, ClientStream client) {
-        ByteBuf lastChunk = framing.end(trailers, client.alloc());
-        if (lastChunk != null) {
-            client.responseBody(lastChunk, true);
-        }
-        return framing.trailers();
+    /** Returns the framing of the transformed body, which the caller has to end after {@link Step#FINISH}. */
+    MessageBody framing() {
+        return framing;
     }
 
     private ByteBuf runTransformers(ByteBuffer data, Step step) {

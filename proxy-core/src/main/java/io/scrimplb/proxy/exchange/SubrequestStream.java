@@ -10,10 +10,11 @@ import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.routing.ListenerHandle;
+import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.ByteRelay;
 import io.scrimplb.proxy.transport.Sweepable;
 import io.scrimplb.proxy.transport.TightAllocator;
 import io.scrimplb.proxy.upstream.Upstream;
@@ -27,14 +28,14 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Plays the client of a {@link Subrequest}: begins its exchange, and collects the response. Used on one event loop. */
-final class SubrequestStream implements ClientStream, Sweepable {
+/** Plays the client of a {@link Subrequest}: supplies its head, and collects the response. Used on one event loop. */
+final class SubrequestStream implements ClientStream {
 
     /** The client's head has passed the real limits, and a filter adds little. */
     private static final LimitSpec ANY_HEAD = new LimitSpec(
             Integer.MAX_VALUE, Integer.MAX_VALUE, 1, 1, 0, LimitSpec.defaults().rateGrace());
 
-    private final ExchangeResources resources;
+    private final Sweepable holder;
     private final String upstreamName;
     private final Duration timeout;
     private final int maxBodyBytes;
@@ -52,9 +53,7 @@ final class SubrequestStream implements ClientStream, Sweepable {
     private int status;
     private boolean tooLong;
 
-    private @Nullable Exchange exchange;
     private long deadlineNanos;
-    private int sweepIndex = NOT_SWEPT;
     private boolean over;
 
     /**
@@ -63,14 +62,13 @@ final class SubrequestStream implements ClientStream, Sweepable {
      * @param done called exactly once
      */
     SubrequestStream(
-            ExchangeResources resources,
             Subrequest request,
             @Nullable String askedMethod,
             ClientStream from,
             InetAddress client,
             String requestId,
             Consumer<LocalReply> done) {
-        this.resources = resources;
+        this.holder = from.holder();
         this.upstreamName = request.upstream();
         this.timeout = request.timeout();
         this.maxBodyBytes = request.maxBodyBytes();
@@ -90,30 +88,33 @@ final class SubrequestStream implements ClientStream, Sweepable {
         this.done = done;
     }
 
-    /** Must run as a task of its own, because the exchanges of a loop share their buffers. */
-    void begin() {
-        if (over) {
-            return;
-        }
-        Loop loop = resources.loop();
-        Upstream upstream = resources.context().snapshot().upstreams().get(upstreamName);
+    /** Returns the application to ask. If it does not exist, ends the subrequest with an error and returns null. */
+    @Nullable
+    Upstream findUpstream(Snapshot snapshot) {
+        Upstream upstream = snapshot.upstreams().get(upstreamName);
         if (upstream == null || upstream.connection().protocol() == EndpointProtocol.RAW) {
             finish(LocalReply.NO_ENDPOINT);
-            return;
+            return null;
         }
-        byte[] bytes = unsent;
-        unsent = new byte[0];
+        return upstream;
+    }
+
+    /** Starts the timeout and returns the head to send. If the head is invalid, ends the subrequest with an error and returns null. */
+    @Nullable
+    RequestHead begin(long nowNanos) {
+        deadlineNanos = nowNanos + timeout.toNanos();
         RequestHead head = new RequestHead();
-        LocalReply fault = head.parse(bytes, bytes.length, ANY_HEAD);
+        LocalReply fault = head.parse(unsent, unsent.length, ANY_HEAD);
+        unsent = new byte[0];
         if (fault != null) {
             finish(fault);
-            return;
+            return null;
         }
-        deadlineNanos = loop.tick() + timeout.toNanos();
-        loop.addToSweep(this);
-        Exchange begun = resources.takeExchange();
-        exchange = begun;
-        begun.beginAt(upstream, this, head, isQuestion);
+        return head;
+    }
+
+    boolean isQuestion() {
+        return isQuestion;
     }
 
     private static byte[] head(String method, Subrequest request, String requestId) {
@@ -137,7 +138,6 @@ final class SubrequestStream implements ClientStream, Sweepable {
         if (!over) {
             over = true;
             unsent = new byte[0];
-            resources.loop().removeFromSweep(this);
             done.accept(result);
         }
     }
@@ -197,14 +197,12 @@ final class SubrequestStream implements ClientStream, Sweepable {
 
     @Override
     public void upgraded(
-            ResponseHead head, UpgradedExchange upgrade, EndpointStream endpoint, ByteBuf afterHead, long idleNanos) {
+            ResponseHead head, ByteRelay.Events upgrade, EndpointStream endpoint, ByteBuf afterHead, long idleNanos) {
         throw new IllegalStateException("a subrequest asks for no upgrade");
     }
 
     @Override
-    public void forget(Exchange ended) {
-        exchange = null;
-    }
+    public void forgetExchange() {}
 
     @Override
     public void exchangeEnded(boolean requestRead) {}
@@ -217,48 +215,21 @@ final class SubrequestStream implements ClientStream, Sweepable {
 
     // ---- Deadlines and memory
 
-    @Override
-    public void sweep(long nowNanos) {
-        Exchange running = exchange;
-        if (running != null && (tooLong || nowNanos - deadlineNanos >= 0)) {
-            running.fail(tooLong ? LocalReply.BAD_RESPONSE : LocalReply.UPSTREAM_TIMEOUT);
-        } else if (running != null) {
-            running.sweep(nowNanos);
+    /** Returns the error that ends the subrequest if it has exceeded its size or time limit, and null otherwise. */
+    @Nullable
+    LocalReply exceededLimit(long nowNanos) {
+        if (tooLong) {
+            return LocalReply.BAD_RESPONSE;
         }
+        return nowNanos - deadlineNanos >= 0 ? LocalReply.UPSTREAM_TIMEOUT : null;
     }
 
-    /** It ends with its request. */
-    @Override
-    public void drain() {}
-
-    @Override
-    public void abort() {
-        Exchange running = exchange;
-        if (running != null) {
-            running.clientGone();
-        }
+    void abort() {
         finish(LocalReply.OVERLOADED);
     }
 
-    /** The request that waits counts them, so that its client loses connections if memory is short. */
-    @Override
-    public long heapBytes() {
-        return 0;
-    }
-
     long keptBytes() {
-        Exchange running = exchange;
-        return unsent.length + body.size() + (running == null ? 0 : running.heapBytes());
-    }
-
-    @Override
-    public int sweepIndex() {
-        return sweepIndex;
-    }
-
-    @Override
-    public void sweepIndex(int index) {
-        sweepIndex = index;
+        return unsent.length + body.size();
     }
 
     // ---- What a connection would tell
@@ -270,7 +241,7 @@ final class SubrequestStream implements ClientStream, Sweepable {
 
     @Override
     public Sweepable holder() {
-        return this;
+        return holder;
     }
 
     @Override

@@ -1,19 +1,16 @@
 package io.scrimplb.proxy.exchange;
 
-import io.netty.buffer.ByteBuf;
-import io.netty.channel.Channel;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.transport.ByteRelay;
 import io.scrimplb.proxy.transport.Footprint;
-import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.upstream.Attempt;
 import java.net.InetAddress;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Continues an exchange after a 101 response: bytes pass unchanged between client and endpoint. Counts them as they pass, and logs them at the end. */
-public final class UpgradedExchange implements ByteRelay.Events {
+final class UpgradedExchange implements ByteRelay.Events {
     private final ClientStream client;
     private final Attempt attempt;
     private final ExchangeRecord accounting;
@@ -37,19 +34,6 @@ public final class UpgradedExchange implements ByteRelay.Events {
         }
         // The rest of the body would come before the first bytes of the new protocol (RFC 9110, 7.8).
         return requestSent ? null : "an upgrade before the end of the request";
-    }
-
-    /**
-     * Connects two channels that have no HTTP handlers any more.
-     *
-     * @param early bytes that the client has already sent; the upgraded connection releases them
-     * @param afterHead bytes after the endpoint's 101 response; the caller releases them
-     */
-    public void open(Loop loop, Channel from, ByteBuf early, Channel to, ByteBuf afterHead, long idleNanos) {
-        // The relay counts these bytes again.
-        client.countIn(-early.readableBytes());
-        new ByteRelay(loop, from, to, idleNanos, this)
-                .start(early, afterHead.readRetainedSlice(afterHead.readableBytes()));
     }
 
     @Override

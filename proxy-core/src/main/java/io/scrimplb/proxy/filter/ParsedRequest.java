@@ -6,6 +6,7 @@ import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.spec.CompressSpec;
+import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.tls.ClientCertificate;
 import java.net.InetAddress;
 import java.util.Locale;
@@ -15,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /** What the built-in filters see of a request beyond the public API. They read the parser's bytes, and so allocate nothing. */
 public abstract class ParsedRequest implements FilteredRequest {
+    private static final String FILE_HEADER = LocalContent.FILE_HEADER.toLowerCase(Locale.ROOT);
+
     /** Every request that the proxy gives to a filter is of this class. */
     public static ParsedRequest of(FilteredRequest request) {
         return (ParsedRequest) request;
@@ -47,6 +50,14 @@ public abstract class ParsedRequest implements FilteredRequest {
     public boolean fromParent() {
         return false;
     }
+
+    /** The request's {@link LocalContent#FILE_HEADER} if it comes from a parent; else null. */
+    public final @Nullable String checkedByParent() {
+        return fromParent() ? head().firstValue(FILE_HEADER) : null;
+    }
+
+    /** Whether a responder answers the request instead of an endpoint. */
+    public abstract boolean hasResponder();
 
     /** What the client has answered when its TLS handshake asked for a certificate; null if it was not asked. */
     public @Nullable ClientCertificate clientCertificate() {
@@ -81,7 +92,12 @@ public abstract class ParsedRequest implements FilteredRequest {
      *
      * @param then called exactly once, on the event loop; returns the rest of the filter, as for {@link SuspendedRequest#resume}
      */
-    public void ask(Subrequest question, Function<LocalReply, RequestFilter> then) {
+    public final void ask(Subrequest question, Function<LocalReply, RequestFilter> then) {
+        ask(question, null, then);
+    }
+
+    /** Sends a subrequest that only asks where a request with {@code askedMethod} would end up, or an ordinary GET if that is null. */
+    public void ask(Subrequest question, @Nullable String askedMethod, Function<LocalReply, RequestFilter> then) {
         var unused = suspend(() -> {});
     }
 

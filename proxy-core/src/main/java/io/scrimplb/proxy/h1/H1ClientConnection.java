@@ -246,7 +246,7 @@ public final class H1ClientConnection extends SweepableHandler {
             }
             return false;
         }
-        Exchange next = h1.exchanges.takeExchange();
+        Exchange next = h1.exchangePool.take();
         exchange = next;
         phase = Phase.BODY;
         stream.requestBegins();
@@ -308,10 +308,8 @@ public final class H1ClientConnection extends SweepableHandler {
 
     // ---- The end of exchanges and of the connection
 
-    void forget(Exchange ended) {
-        if (exchange == ended) {
-            exchange = null;
-        }
+    void forgetExchange() {
+        exchange = null;
     }
 
     /**

@@ -7,15 +7,14 @@ import io.scrimplb.proxy.exchange.BoundConnections;
 import io.scrimplb.proxy.exchange.ClientPeer;
 import io.scrimplb.proxy.exchange.ClientStream;
 import io.scrimplb.proxy.exchange.EndpointStream;
-import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.RequestFacts;
-import io.scrimplb.proxy.exchange.UpgradedExchange;
 import io.scrimplb.proxy.http.HeadBuffer;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.tls.TlsSession;
+import io.scrimplb.proxy.transport.ByteRelay;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.RequestPacer;
@@ -110,8 +109,8 @@ final class H1ClientStream implements ClientStream {
     // ---- The end of an exchange
 
     @Override
-    public void forget(Exchange ended) {
-        connection.forget(ended);
+    public void forgetExchange() {
+        connection.forgetExchange();
     }
 
     @Override
@@ -131,12 +130,15 @@ final class H1ClientStream implements ClientStream {
 
     @Override
     public void upgraded(
-            ResponseHead head, UpgradedExchange upgrade, EndpointStream endpoint, ByteBuf afterHead, long idleNanos) {
+            ResponseHead head, ByteRelay.Events upgrade, EndpointStream endpoint, ByteBuf afterHead, long idleNanos) {
         interim(head);
         flush();
         Channel client = channel();
         ByteBuf early = connection.leaveWithInput();
-        upgrade.open(h1.loop, client, early, endpoint.detach(), afterHead, idleNanos);
+        // The relay counts these bytes again.
+        countIn(-early.readableBytes());
+        new ByteRelay(h1.loop, client, endpoint.detach(), idleNanos, upgrade)
+                .start(early, afterHead.readRetainedSlice(afterHead.readableBytes()));
     }
 
     // ---- The connection

@@ -228,12 +228,6 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     }
 
     @Override
-    public EndpointStream serveAgain(Exchange next) {
-        serve(next);
-        return this;
-    }
-
-    @Override
     public void send(OutgoingRequest request) {
         EndpointSearch search = Objects.requireNonNull(exchange).search();
         distrusted = search.expectsPooling() && endpoint.sendsSurplus(h1.loop.now());
@@ -308,7 +302,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         Exchange waiting = exchange;
         exchange = null;
         if (waiting != null) {
-            waiting.search().connectFailed(endpoint, cause);
+            waiting.connectFailed(endpoint, cause);
         }
     }
 
@@ -329,7 +323,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
             endpoint.connected(h1.loop.now());
             close();
         } else {
-            waiting.search().connected(this);
+            waiting.connected(this);
         }
     }
 
@@ -368,7 +362,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
             Exchange blamed = exchange;
             if (blamed != null) {
                 exchange = null;
-                blamed.response().badResponse(e.getMessage(), MessageExcerpt.around(in));
+                blamed.badResponse(e.getMessage(), MessageExcerpt.around(in));
             }
             close();
         } finally {
@@ -402,19 +396,19 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         if (fault != null) {
             refuse(current, fault, head.faultyLine());
         } else if (head.status == 101) {
-            String wrong = current.response().upgraded(head, this, in);
+            String wrong = current.upgraded(head, this, in);
             if (wrong != null) {
                 refuse(current, wrong, "");
             }
         } else if (head.status < 200) {
-            current.response().interim(head);
+            current.interimResponse(head);
         } else {
             // A distrusted endpoint announces a close only because we asked for it. Treat the connection as persistent,
             // so that surplus bytes are still recorded.
             keepAlive = head.keepAlive() || distrusted;
             state = State.BODY;
             boolean announcesBody = head.lines.contentLength != 0 && head.status != 204 && head.status != 304;
-            current.response().head(head, body);
+            current.responseHead(head, body);
             if (body.done() && exchange == current) {
                 if (announcesBody && channel != null) {
                     // This is a response to HEAD. Many applications send the body anyway, in a second write.
@@ -429,7 +423,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     private void takeBody(ChannelHandlerContext ctx, Exchange current, ByteBuf in) throws MalformedBodyException {
         ByteBuf part = body.take(in, ctx.alloc());
         if (part != null) {
-            current.response().body(part, body.done() && body.trailers().length == 0);
+            current.responseBody(part, body.done() && body.trailers().length == 0);
         }
         if (body.done() && exchange == current) {
             responseEnded(current, in.isReadable());
@@ -438,11 +432,11 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
 
     /** Lets the kernel forward the next part of the body. */
     private void splice(ChannelHandlerContext ctx, Exchange current) throws MalformedBodyException {
-        Channel client = encrypts ? null : current.response().bypass();
+        Channel client = encrypts ? null : current.bypass();
         if (client == null) {
             return;
         }
-        current.response().flush();
+        current.flushResponse();
         if (exchange != current) {
             return;
         }
@@ -456,7 +450,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         }
         try {
             body.skip(moved.sent());
-            current.response().bypassed(moved.sent());
+            current.bypassed(moved.sent());
             takeBody(ctx, current, moved.rest());
         } finally {
             moved.rest().release();
@@ -469,7 +463,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         state = State.QUIET;
         // The call below may start the client's next request, which looks for a connection at once.
         decrypting = encrypts;
-        current.response().end(this, keepAlive && !lost, body.trailers());
+        current.responseEnd(this, keepAlive && !lost, body.trailers());
         decrypting = false;
         if (awaitsPool) {
             awaitsPool = false;
@@ -480,14 +474,14 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     private void refuse(Exchange current, String fault, String excerpt) {
         exchange = null;
         close();
-        current.response().badResponse(fault, excerpt);
+        current.badResponse(fault, excerpt);
     }
 
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
         Exchange current = exchange;
         if (current != null) {
-            current.response().flush();
+            current.flushResponse();
         }
     }
 
@@ -513,11 +507,11 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         if (state == State.BODY && body.awaitsEnd() && !lost) {
             ByteBuf rest = body.end(TrailerFields.NONE, ctx.alloc());
             if (rest != null) {
-                current.response().body(rest, true);
+                current.responseBody(rest, true);
             }
-            current.response().end(this, false, TrailerFields.NONE);
+            current.responseEnd(this, false, TrailerFields.NONE);
         } else {
-            current.response().endpointLost(this);
+            current.endpointLost(this);
         }
     }
 
@@ -539,7 +533,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
             closing = true;
             finished = true;
             if (current != null) {
-                current.response().endpointLost(this);
+                current.endpointLost(this);
             }
         }
     }

@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelInboundHandler;
 import io.scrimplb.proxy.endpoint.Endpoint;
-import io.scrimplb.proxy.exchange.EndpointConnections;
+import io.scrimplb.proxy.exchange.BoundConnections;
 import io.scrimplb.proxy.exchange.EndpointSearch;
 import io.scrimplb.proxy.exchange.EndpointStream;
 import io.scrimplb.proxy.exchange.Exchange;
@@ -26,13 +26,14 @@ import org.jspecify.annotations.Nullable;
  * Objects that all HTTP/1.x connections of one event loop share, and the pool of idle connections to endpoints. Only used on that
  * loop.
  */
-public final class H1Resources implements EndpointConnections {
+public final class H1Resources implements Exchange.Connector {
     /** Most heads are smaller. */
     private static final int USUAL_HEAD_BYTES = 2 * 1024;
 
     final Loop loop;
     final ProxyContext context;
     final ExchangeResources exchanges;
+    final Exchange.Pool exchangePool;
     final ResponseWriter responseWriter = new ResponseWriter();
     final ConnectionPools<H1EndpointConnection> pools;
     private final EventLoops loops;
@@ -40,10 +41,11 @@ public final class H1Resources implements EndpointConnections {
 
     /** @param http2 creates the handler for a client that starts with HTTP/2. The handler gets the bytes after the first empty line */
     public H1Resources(
-            EventLoops loops, ExchangeResources exchanges, Function<ListenerHandle, ChannelInboundHandler> http2) {
+            EventLoops loops, Exchange.Pool exchangePool, Function<ListenerHandle, ChannelInboundHandler> http2) {
         this.loops = loops;
         this.http2 = http2;
-        this.exchanges = exchanges;
+        this.exchangePool = exchangePool;
+        this.exchanges = exchangePool.resources();
         this.loop = exchanges.loop();
         this.context = exchanges.context();
         this.pools = new ConnectionPools<>(loop);
@@ -103,6 +105,13 @@ public final class H1Resources implements EndpointConnections {
             kept.serve(exchange);
         }
         return kept;
+    }
+
+    @Override
+    public EndpointStream reuse(BoundConnections.Connection bound, Exchange exchange) {
+        H1EndpointConnection connection = (H1EndpointConnection) bound;
+        connection.serve(exchange);
+        return connection;
     }
 
     @Override

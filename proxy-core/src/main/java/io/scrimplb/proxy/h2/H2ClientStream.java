@@ -9,7 +9,6 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.scrimplb.proxy.exchange.EndpointStream;
 import io.scrimplb.proxy.exchange.Exchange;
-import io.scrimplb.proxy.exchange.UpgradedExchange;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
@@ -72,7 +71,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         // What follows an extended CONNECT is not a body.
         head.endsStream = endsStream || webSocketKey != null;
         input.expect(requests.contentLength());
-        exchange = resources.exchanges().takeExchange();
+        exchange = resources.exchangePool().take();
         exchange.begin(this, head, Unpooled.EMPTY_BUFFER, begunNanos);
     }
 
@@ -283,16 +282,14 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     }
 
     @Override
-    public void forget(Exchange ended) {
-        if (exchange == ended) {
-            exchange = null;
-            input.drop();
-        }
+    public void forgetExchange() {
+        exchange = null;
+        input.drop();
     }
 
     @Override
     public void upgraded(
-            ResponseHead head, UpgradedExchange joined, EndpointStream endpoint, ByteBuf afterHead, long idleNanos) {
+            ResponseHead head, ByteRelay.Events joined, EndpointStream endpoint, ByteBuf afterHead, long idleNanos) {
         exchange = null;
         byte[] key = webSocketKey;
         webSocketKey = null;

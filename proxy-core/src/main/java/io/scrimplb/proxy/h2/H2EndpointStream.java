@@ -164,13 +164,13 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         }
         connection.streams().touch(this);
         if (head.status < 200) {
-            current.response().interim(head);
+            current.interimResponse(head);
             return;
         }
         headSeen = true;
         in.head(fields.length, endsStream);
         in.expect(head.lines.contentLength);
-        current.response().head(head, body);
+        current.responseHead(head, body);
         if (body.done()) {
             // The response to a HEAD request announces a length but has no body.
             in.expect(0);
@@ -220,7 +220,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         if (on && current != null) {
             deliver(current);
             if (exchange == current) {
-                current.response().flush();
+                current.flushResponse();
             }
         }
     }
@@ -251,7 +251,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
             ByteBuf part = body.take(data, connection.context().alloc());
             boolean last = in.hasEnded() && in.trailers().length == 0 && !body.endsInChunk();
             if (part != null) {
-                current.response().body(part, last);
+                current.responseBody(part, last);
             }
         } catch (MalformedBodyException e) {
             // Only chunked framing can be malformed, and there is none here.
@@ -265,19 +265,19 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
     /** Ends the exchange after the whole response was passed on. */
     private void finish(Exchange current, StreamInput in) {
         if (callFailed) {
-            current.response().callFailed();
+            current.callFailed();
         }
         byte[] rest = body.edited(in.trailers());
         if (body.awaitsEnd()) {
             ByteBuf chunk = body.end(rest, connection.context().alloc());
             if (chunk != null) {
                 rest = TrailerFields.NONE;
-                current.response().body(chunk, true);
+                current.responseBody(chunk, true);
             }
         }
         if (exchange == current) {
             exchange = null;
-            current.response().end(this, true, rest);
+            current.responseEnd(this, true, rest);
         }
     }
 
@@ -285,14 +285,14 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
     public void flushOther() {
         Exchange current = exchange;
         if (current != null) {
-            current.response().flush();
+            current.flushResponse();
         }
     }
 
     private void refuse(Exchange current, String fault) {
         exchange = null;
         reset(Http2Error.PROTOCOL_ERROR);
-        current.response().badResponse(fault, "");
+        current.badResponse(fault, "");
     }
 
     // ---- the end
@@ -308,7 +308,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         untouched = code == Http2Error.REFUSED_STREAM && !anySeen;
         // The client must not take the response for complete, or repeat a request that has had an effect.
         boolean untrue = code == Http2Error.NO_ERROR || (code == Http2Error.REFUSED_STREAM && anySeen);
-        current.response().endpointReset(this, code == null || untrue ? Http2Error.INTERNAL_ERROR : code);
+        current.endpointReset(this, code == null || untrue ? Http2Error.INTERNAL_ERROR : code);
     }
 
     /** There will be no response, or no more of it. */
@@ -317,7 +317,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         Exchange current = exchange;
         exchange = null;
         if (current != null) {
-            current.response().endpointLost(this);
+            current.endpointLost(this);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.h2;
 
+import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.ExchangeResources;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.MemoryBudget;
@@ -24,6 +25,7 @@ public final class H2Resources {
     private static final int EASY_PART = 2;
 
     private final ExchangeResources exchanges;
+    private final Exchange.Pool exchangePool;
     private final Loop loop;
     private final FieldSection section = new FieldSection();
     private final RequestTranslator requestTranslator = new RequestTranslator();
@@ -40,8 +42,9 @@ public final class H2Resources {
     private long givenBytes;
 
     /** @param loops number of event loops that share the memory */
-    public H2Resources(ExchangeResources exchanges, int loops) {
-        this.exchanges = exchanges;
+    public H2Resources(Exchange.Pool exchangePool, int loops) {
+        this.exchangePool = exchangePool;
+        this.exchanges = exchangePool.resources();
         this.loop = exchanges.loop();
         this.reads = new FairReads(loop.executor());
         this.budgetBytes = MemoryBudget.DIRECT_BYTES / MEMORY_PART / loops;
@@ -49,6 +52,10 @@ public final class H2Resources {
 
     public ExchangeResources exchanges() {
         return exchanges;
+    }
+
+    public Exchange.Pool exchangePool() {
+        return exchangePool;
     }
 
     public AbandonedStreams abandoned() {

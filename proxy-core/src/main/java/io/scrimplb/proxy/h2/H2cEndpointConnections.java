@@ -1,7 +1,6 @@
 package io.scrimplb.proxy.h2;
 
 import io.scrimplb.proxy.endpoint.Endpoint;
-import io.scrimplb.proxy.exchange.EndpointConnections;
 import io.scrimplb.proxy.exchange.EndpointStream;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.transport.Dial;
@@ -15,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Connects one event loop to endpoints that speak HTTP/2 in clear text (RFC 9113, 3.3). Exchanges share connections; a new one
  * is made only when the others are full. Created and used on that loop only.
  */
-public final class H2cEndpointConnections implements EndpointConnections {
+public final class H2cEndpointConnections implements Exchange.Connector {
     private final EventLoops loops;
     private final H2Resources h2;
     private final H2ConnectionPool pool = new H2ConnectionPool();

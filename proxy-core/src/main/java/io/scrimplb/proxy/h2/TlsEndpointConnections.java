@@ -7,7 +7,6 @@ import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.SslHandler;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
-import io.scrimplb.proxy.exchange.EndpointConnections;
 import io.scrimplb.proxy.exchange.EndpointStream;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.h1.H1Resources;
@@ -30,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Connects one event loop to endpoints that use TLS. Speaks HTTP/2 if the endpoint agrees to it by ALPN (RFC 9113, 3.2), else
  * HTTP/1.1. Until that is known, further exchanges wait for the first connection. Created and used on that loop only.
  */
-public final class TlsEndpointConnections implements EndpointConnections {
+public final class TlsEndpointConnections implements Exchange.Connector {
     private final EventLoops loops;
     private final H1Resources h1;
     private final H2Resources h2;
@@ -55,7 +54,7 @@ public final class TlsEndpointConnections implements EndpointConnections {
     public PendingConnection connect(Upstream upstream, Endpoint endpoint, Exchange exchange, Duration timeout) {
         EndpointTls tls = upstream.tls();
         if (tls == null) {
-            exchange.search().connectFailed(endpoint.state(), EndpointTlsException.notConfigured());
+            exchange.connectFailed(endpoint.state(), EndpointTlsException.notConfigured());
             return () -> {};
         }
         byte[] header = exchange.search().connectionHeader();

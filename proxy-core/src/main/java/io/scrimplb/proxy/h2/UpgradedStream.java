@@ -9,7 +9,6 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.http2.Http2Error;
-import io.scrimplb.proxy.exchange.UpgradedExchange;
 import io.scrimplb.proxy.transport.ByteRelay;
 import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.HeldInput;
@@ -26,7 +25,7 @@ import java.util.function.Predicate;
  */
 final class UpgradedStream extends ChannelInboundHandlerAdapter {
     private final H2ClientStream client;
-    private final UpgradedExchange account;
+    private final ByteRelay.Events account;
     private final Channel endpoint;
     private final Loop loop;
     private final SendBuffer sending;
@@ -37,7 +36,7 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
     private int unconsumed;
     private long activeNanos;
 
-    UpgradedStream(H2ClientStream client, UpgradedExchange account, Channel endpoint, Loop loop, long idleNanos) {
+    UpgradedStream(H2ClientStream client, ByteRelay.Events account, Channel endpoint, Loop loop, long idleNanos) {
         this.client = client;
         this.account = account;
         this.endpoint = endpoint;

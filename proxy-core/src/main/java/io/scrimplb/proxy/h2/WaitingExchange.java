@@ -39,14 +39,14 @@ final class WaitingExchange implements PendingConnection {
     void begin(H2EndpointConnection on) {
         Exchange waiting = take();
         if (waiting != null) {
-            waiting.search().connected(on.serve(waiting));
+            waiting.connected(on.serve(waiting));
         }
     }
 
     void fail(Throwable cause) {
         Exchange waiting = take();
         if (waiting != null) {
-            waiting.search().connectFailed(endpoint, cause);
+            waiting.connectFailed(endpoint, cause);
         }
     }
 

@@ -20,7 +20,6 @@ import io.netty.util.AsciiString;
 import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.proxy.exchange.EndpointStream;
 import io.scrimplb.proxy.exchange.Exchange;
-import io.scrimplb.proxy.exchange.UpgradedExchange;
 import io.scrimplb.proxy.h2.AbandonedStreams;
 import io.scrimplb.proxy.h2.FieldSection;
 import io.scrimplb.proxy.h2.Grpc;
@@ -33,6 +32,7 @@ import io.scrimplb.proxy.http.MalformedBodyException;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.spec.LimitSpec;
+import io.scrimplb.proxy.transport.ByteRelay;
 import io.scrimplb.proxy.transport.Footprint;
 import java.io.IOException;
 import java.util.Arrays;
@@ -123,7 +123,7 @@ final class H3ClientStream extends MultiplexedStream {
         }
         wantsTrailers = head.wantsTrailers;
         head.endsStream = input.hasEnded();
-        Exchange begun = resources.exchanges().takeExchange();
+        Exchange begun = resources.exchangePool().take();
         exchange = begun;
         input.forwardTo(begun);
         begun.begin(this, head, Unpooled.EMPTY_BUFFER, begunNanos);
@@ -200,18 +200,16 @@ final class H3ClientStream extends MultiplexedStream {
     /** No request asks for it, and the exchange refuses an upgrade that was not asked for. */
     @Override
     public void upgraded(
-            ResponseHead head, UpgradedExchange upgrade, EndpointStream endpoint, ByteBuf afterHead, long idleNanos) {
+            ResponseHead head, ByteRelay.Events upgrade, EndpointStream endpoint, ByteBuf afterHead, long idleNanos) {
         throw new IllegalStateException("HTTP/3 has no upgrades");
     }
 
     // ---- The end
 
     @Override
-    public void forget(Exchange ended) {
-        if (exchange == ended) {
-            exchange = null;
-            input.forwardTo(null);
-        }
+    public void forgetExchange() {
+        exchange = null;
+        input.forwardTo(null);
     }
 
     @Override

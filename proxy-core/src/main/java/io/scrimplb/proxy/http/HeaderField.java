@@ -261,4 +261,13 @@ public final class HeaderField {
     static boolean offersConnectionLogin(byte[] b, int start, int end) {
         return Ascii.contains(b, start, end, NTLM) || Ascii.contains(b, start, end, NEGOTIATE);
     }
+
+    /** Whether header lines of a kind are forwarded as they are, whatever the host and body of the request. */
+    public static boolean isForwarded(int kind, boolean trusted) {
+        return switch (kind) {
+            case OTHER, ACCEPT, USER_AGENT, AUTHORIZATION, AUTHENTICATE -> true;
+            case X_FORWARDED_PROTO, X_FORWARDED_HOST, X_FORWARDED_PORT, CLIENT_ADDRESS, OTHER_FORWARDING -> trusted;
+            default -> false;
+        };
+    }
 }

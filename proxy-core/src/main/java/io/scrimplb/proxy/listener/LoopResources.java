@@ -1,6 +1,6 @@
 package io.scrimplb.proxy.listener;
 
-import io.scrimplb.proxy.exchange.ExchangeResources;
+import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.h1.H1Resources;
 import io.scrimplb.proxy.h2.H2ClientConnection;
 import io.scrimplb.proxy.h2.H2Resources;
@@ -15,12 +15,12 @@ import io.scrimplb.proxy.transport.Loop;
 record LoopResources(EventLoops loops, Loop loop, ProxyContext context, H1Resources h1, H2Resources h2) {
     /** Must be called on the event loop. */
     static LoopResources create(EventLoops loops, Loop loop, ProxyContext context) {
-        ExchangeResources exchanges = new ExchangeResources(loop, context);
+        Exchange.Pool exchanges = new Exchange.Pool(loop, context);
         H2Resources h2 = new H2Resources(exchanges, loops.loops().size());
         H1Resources h1 = new H1Resources(loops, exchanges, listener -> H2ClientConnection.priorKnowledge(h2, listener));
-        exchanges.reach(EndpointProtocol.HTTP, h1);
-        exchanges.reach(EndpointProtocol.HTTPS, new TlsEndpointConnections(loops, h1, h2));
-        exchanges.reach(EndpointProtocol.H2C, new H2cEndpointConnections(loops, h2));
+        exchanges.setConnector(EndpointProtocol.HTTP, h1);
+        exchanges.setConnector(EndpointProtocol.HTTPS, new TlsEndpointConnections(loops, h1, h2));
+        exchanges.setConnector(EndpointProtocol.H2C, new H2cEndpointConnections(loops, h2));
         return new LoopResources(loops, loop, context, h1, h2);
     }
 }

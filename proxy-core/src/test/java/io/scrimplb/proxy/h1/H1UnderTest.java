@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.scrimplb.proxy.exchange.ClientPeer;
-import io.scrimplb.proxy.exchange.ExchangeResources;
+import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.OutgoingRequest;
 import io.scrimplb.proxy.exchange.RequestFacts;
 import io.scrimplb.proxy.exchange.RequestWriter;
@@ -66,7 +66,7 @@ final class H1UnderTest {
     record Client(boolean modern, boolean isHead, boolean wantsTrailers) {}
 
     private final H1Resources h1 =
-            new H1Resources(null, new ExchangeResources(DetachedLoop.make(), null), listener -> null);
+            new H1Resources(null, new Exchange.Pool(DetachedLoop.make(), null), listener -> null);
     private final RequestIds ids = new RequestIds();
     private UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true, true);
 

@@ -3,7 +3,7 @@ package io.scrimplb.proxy.h2;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.scrimplb.proxy.exchange.ExchangeResources;
+import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.routing.ProxyTrust;
@@ -44,7 +44,7 @@ final class H2ClientConnectionTest {
                 ProxyTrust.NONE);
         ProxyContext context = new ProxyContext(() -> snapshot, AccessLog.OFF, 1, Duration.ZERO);
         connection = H2ClientConnection.priorKnowledge(
-                new H2Resources(new ExchangeResources(loop, context), MANY_LOOPS),
+                new H2Resources(new Exchange.Pool(loop, context), MANY_LOOPS),
                 new ListenerHandle("web", new ListenerCounters("web", 1)));
         channel = new EmbeddedChannel(connection);
     }

@@ -2,7 +2,7 @@ package io.scrimplb.proxy.h2;
 
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.scrimplb.proxy.exchange.ExchangeResources;
+import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.transport.Loop;
@@ -23,7 +23,7 @@ class TestConnection extends H2Connection<H2Stream> {
                 AccessLog.OFF,
                 1,
                 Duration.ZERO);
-        return new H2Resources(new ExchangeResources(loop, context), 1);
+        return new H2Resources(new Exchange.Pool(loop, context), 1);
     }
 
     @Override
