@@ -56,13 +56,7 @@ public final class AccessModule implements FeatureModule {
         Supplier<LoadBalancerConfig> settings = balancer::settings;
         Runnable applyAgain = balancer.control()::applyAgain;
         var bans = new Bans(
-                proxy::ban,
-                settings,
-                balancer.peers(),
-                balancer.roster(),
-                balancer.files(),
-                Worker.named("bans"),
-                System::nanoTime);
+                proxy::ban, settings, balancer.peers(), balancer.roster(), balancer.files(), Worker.named("bans"));
         var rates = new SharedRateLimits(
                 proxy.rates(),
                 identity.original().secret(),

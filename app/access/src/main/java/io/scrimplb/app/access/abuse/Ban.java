@@ -1,8 +1,8 @@
 package io.scrimplb.app.access.abuse;
 
+import io.scrimplb.proxy.balance.SplitMix;
 import java.nio.ByteBuffer;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +32,7 @@ public record Ban(
     static final int WORDS = 5;
 
     /**
-     * Number of words in a packed entry without {@code liftedMillis}, as used in a {@link BanShard} and in older files.
+     * Number of words in a packed entry without {@code liftedMillis}, as used in a {@link BanShard}.
      */
     static final int SHORT_WORDS = 4;
 
@@ -118,6 +118,15 @@ public record Ban(
         return words[at + 4];
     }
 
+    /** Returns a checksum of packed entries, which is 0 if there are none. */
+    static long digest(long[] words) {
+        long sum = 0;
+        for (long word : words) {
+            sum = SplitMix.mix(sum + word);
+        }
+        return sum;
+    }
+
     static long[] pack(List<Ban> bans) {
         long[] words = new long[bans.size() * WORDS];
         for (int i = 0; i < bans.size(); i++) {
@@ -135,19 +144,15 @@ public record Ban(
 
     /** @throws IllegalArgumentException if the text is not valid */
     static List<Ban> decode(String text) {
-        return decode(text, WORDS);
-    }
 
-    /** @param size {@link #WORDS} or {@link #SHORT_WORDS} */
-    static List<Ban> decode(String text, int size) {
         byte[] bytes = Base64.getDecoder().decode(text);
-        if (bytes.length % (size * Long.BYTES) != 0) {
+        if (bytes.length % (WORDS * Long.BYTES) != 0) {
             throw new IllegalArgumentException("a ban is incomplete");
         }
         long[] words = new long[bytes.length / Long.BYTES];
         ByteBuffer.wrap(bytes).asLongBuffer().get(words);
-        return IntStream.range(0, words.length / size)
-                .mapToObj(i -> unpack(Arrays.copyOf(Arrays.copyOfRange(words, i * size, (i + 1) * size), WORDS), 0))
+        return IntStream.range(0, words.length / WORDS)
+                .mapToObj(i -> unpack(words, i))
                 .toList();
     }
 }

@@ -1,6 +1,6 @@
 package io.scrimplb.app.access.abuse;
 
-import io.scrimplb.proxy.balance.SplitMix;
+import io.scrimplb.app.core.peers.TableStorage;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -9,9 +9,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** A part of the bans, sorted by network, packed into one array. Immutable. */
-final class BanShard {
+final class BanShard implements TableStorage.Shard<Ban> {
     /**
      * Maximum number of entries in a shard, including bans that have ended. A full shard takes 320 kB of memory, or up
      * to 440 kB after unbans, and 540 kB in a file.
@@ -56,7 +57,7 @@ final class BanShard {
         for (int i = 0; i < count; i++) {
             liftedMillis[i] = Ban.lifted(packed, afterUnban[i] * Ban.WORDS);
         }
-        this.digest = digest(0, size);
+        this.digest = Ban.digest(packed);
     }
 
     int size() {
@@ -79,18 +80,15 @@ final class BanShard {
         return packed;
     }
 
-    /** Equal for equal shards; 0 for an empty one. */
-    long digest() {
+    @Override
+    public long digest() {
         return digest;
     }
 
-    /** The same for so many entries from an index on, or for those that there are. */
-    long digest(int first, int count) {
-        long sum = 0;
-        for (long word : packed(first, Math.min(size(), first + count))) {
-            sum = SplitMix.mix(sum + word);
-        }
-        return sum;
+    @Override
+    public Stream<Ban> entriesAfter(String key) {
+        int first = key.isEmpty() ? 0 : indexAfter(Optional.of(Network.fromSortKey(key)));
+        return IntStream.range(first, size()).mapToObj(this::get);
     }
 
     void addLengthsTo(BitSet all) {

@@ -4,27 +4,35 @@ import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.peers.HybridClock;
 import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.ReplicatedTable;
 import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.app.core.peers.Replicator;
 import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.peers.TableDefinition;
+import io.scrimplb.app.core.peers.TableStorage;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.membership.Member;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** Keeps the {@link BanTable} on disk, and the same on all load balancers. Any thread reads; only the worker changes. */
-final class BanStore {
+final class BanStore implements TableStorage<Ban> {
+    static final TableDefinition<Ban> DEFINITION = TableDefinition.<Ban>of(
+                    "bans",
+                    new Codec<>(bans -> Ban.encode(Ban.pack(bans)), Ban::decode),
+                    ban -> ban.network().sortKey(),
+                    ban -> Ban.digest(Ban.pack(List.of(ban))))
+            .withInterval(Duration.ofSeconds(5))
+            .withTimeout(Duration.ofSeconds(3));
+
     /** Maximum number of bans in one message, which then has a size of 54 kB. */
     static final int BATCH = 1_000;
 
@@ -40,14 +48,10 @@ final class BanStore {
     /** The first line of a file. */
     private static final String FORMAT = "bans 2\n";
 
-    /** The first line of a file whose entries have {@link Ban#SHORT_WORDS}. */
-    private static final String OLD_FORMAT = "bans 1\n";
-
     private final Worker worker;
     private final HybridClock clock;
     private final List<SavedState> files;
-    private final Replicator<List<Ban>> replicator;
-    private final BanExchange exchange;
+    private final ReplicatedTable<Ban> replicated;
     private final Runnable changed;
 
     private volatile BanTable table = BanTable.EMPTY;
@@ -55,13 +59,10 @@ final class BanStore {
     /** Event loops compare the ends of bans with this time, because the clock is too slow for them. */
     private volatile long nowSeconds;
 
-    /** By shard: the result of its last write. */
-    private final Map<Integer, CompletableFuture<Optional<String>>> written = new HashMap<>();
-
     private boolean ticking;
 
     /** @param changed runs after each change of the table */
-    BanStore(Peers peers, Roster roster, SavedStates states, Worker worker, LongSupplier nanoTime, Runnable changed) {
+    BanStore(Peers peers, Roster roster, SavedStates states, Worker worker, Runnable changed) {
         this.worker = worker;
         this.clock = roster.clock();
         this.files = states.files(
@@ -69,10 +70,7 @@ final class BanStore {
                         .mapToObj(index -> "bans-" + index)
                         .toList(),
                 "after a restart, this load balancer may not know who is banned");
-        this.replicator = new Replicator<>(
-                "bans", new Codec<>(bans -> Ban.encode(Ban.pack(bans)), Ban::decode), peers, roster, worker);
-        this.exchange = new BanExchange(
-                peers, worker, nanoTime, this::table, bans -> use(table.merge(bans, tick()), FETCHED_SAVE_DELAY));
+        this.replicated = new ReplicatedTable<>(DEFINITION, this, peers, roster, worker);
         this.changed = changed;
     }
 
@@ -86,14 +84,11 @@ final class BanStore {
         }
         changed.run();
         keepTicking();
-        replicator.open(worker, (from, bans) -> store(bans));
-        exchange.open(context);
+        replicated.open(context, "the other load balancers have not said yet who is banned");
     }
 
     private static List<Ban> parse(String text) throws IOException {
-        if (text.startsWith(OLD_FORMAT)) {
-            return Ban.decode(text.substring(OLD_FORMAT.length()), Ban.SHORT_WORDS);
-        }
+
         if (!text.startsWith(FORMAT)) {
             throw new IOException("it has another format");
         }
@@ -142,7 +137,7 @@ final class BanStore {
                 .filter(index -> next.shard(index) != before.shard(index))
                 .toArray();
         for (int index : touched) {
-            written.put(index, files.get(index).save(saveDelay, text(index)));
+            var unused = files.get(index).save(saveDelay, text(index));
         }
         if (touched.length > 0) {
             keepTicking();
@@ -150,13 +145,21 @@ final class BanStore {
         }
     }
 
-    /** @return why the table is not on disk; empty once it is */
-    private CompletableFuture<Optional<String>> store(List<Ban> bans) {
-        // A write that has failed is tried again. It may be that of these very bans.
-        written.replaceAll((index, last) ->
-                last.getNow(Optional.empty()).isPresent() ? files.get(index).save(text(index)) : last);
-        use(table.merge(bans, tick()), Duration.ZERO);
-        return written.values().stream()
+    @Override
+    public CompletableFuture<List<Shard<Ban>>> read() {
+        return CompletableFuture.completedFuture(table.shards());
+    }
+
+    @Override
+    public CompletableFuture<?> merge(Optional<Member> sender, List<Ban> bans) {
+        use(table.merge(bans, tick()), FETCHED_SAVE_DELAY);
+        return CompletableFuture.completedFuture(true);
+    }
+
+    @Override
+    public CompletableFuture<Optional<String>> saved() {
+        return files.stream()
+                .map(SavedState::saved)
                 .reduce(
                         CompletableFuture.completedFuture(Optional.empty()),
                         (one, other) -> one.thenCombine(other, (first, second) -> first.or(() -> second)));
@@ -183,19 +186,10 @@ final class BanStore {
         List<Ban> bans = decisions.stream()
                 .sorted(Comparator.comparing(Ban::network, Network.BY_SHARD))
                 .toList();
-        CompletableFuture<Optional<String>> own = store(bans);
-        CompletableFuture<Replication> all = replicator.replicate(batch(bans, 0), own, STORE_WAIT);
-        for (int from = BATCH; from < bans.size(); from += BATCH) {
-            all = all.thenCombine(replicator.replicate(batch(bans, from), own, STORE_WAIT), Replication::and);
-        }
-        return all;
-    }
-
-    private static List<Ban> batch(List<Ban> bans, int from) {
-        return bans.subList(from, Math.min(bans.size(), from + BATCH));
+        return replicated.put(bans, STORE_WAIT);
     }
 
     void close() {
-        replicator.close();
+        replicated.close();
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.abuse;
 
+import io.scrimplb.app.core.peers.TableStorage;
 import io.scrimplb.proxy.balance.SplitMix;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -51,6 +52,10 @@ final class BanTable {
 
     private static int shardOf(Network network, boolean automatic) {
         return automatic ? AUTOMATIC : shardOf(network.high(), network.low());
+    }
+
+    List<TableStorage.Shard<Ban>> shards() {
+        return List.of(shards);
     }
 
     BanShard shard(int index) {

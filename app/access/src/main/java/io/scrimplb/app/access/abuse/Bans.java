@@ -21,7 +21,6 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -66,7 +65,6 @@ public final class Bans implements Feature {
     private final Supplier<LoadBalancerConfig> config;
     private final Peers peers;
     private final Worker worker;
-    private final LongSupplier nanoTime;
     private final BanStore store;
 
     /** They check each other's ports and certificates as clients. Without loopback, which says nothing about who connects. */
@@ -77,7 +75,6 @@ public final class Bans implements Feature {
 
     /**
      * @param config the present configuration; must not block
-     * @param nanoTime as {@link System#nanoTime}
      */
     public Bans(
             Enforcer proxy,
@@ -85,14 +82,13 @@ public final class Bans implements Feature {
             Peers peers,
             Roster roster,
             SavedStates files,
-            Worker worker,
-            LongSupplier nanoTime) {
+            Worker worker) {
         this.proxy = proxy;
         this.config = config;
         this.peers = peers;
         this.worker = worker;
-        this.nanoTime = nanoTime;
-        this.store = new BanStore(peers, roster, files, worker, nanoTime, this::enforce);
+
+        this.store = new BanStore(peers, roster, files, worker, this::enforce);
     }
 
     @Override
@@ -136,7 +132,7 @@ public final class Bans implements Feature {
             return;
         }
         Objects.requireNonNull(automatic.updateAndGet(
-                        known -> known == null ? new AutomaticBans(store, worker, nanoTime) : known))
+                        known -> known == null ? new AutomaticBans(store, worker, worker::nanoTime) : known))
                 .failed(client, rule);
     }
 

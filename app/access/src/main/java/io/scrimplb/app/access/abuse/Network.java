@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -111,6 +112,19 @@ public record Network(long high, long low, int length) implements Comparable<Net
         } catch (UnknownHostException impossible) {
             throw new IllegalStateException("16 bytes are an address", impossible);
         }
+    }
+
+    /** Returns a text of fixed length that sorts like {@link #compareTo}. */
+    String sortKey() {
+        HexFormat hex = HexFormat.of();
+        return hex.toHexDigits(high) + hex.toHexDigits(low) + hex.toHexDigits((byte) length);
+    }
+
+    static Network fromSortKey(String key) {
+        return new Network(
+                HexFormat.fromHexDigitsToLong(key, 0, 16),
+                HexFormat.fromHexDigitsToLong(key, 16, 32),
+                HexFormat.fromHexDigits(key, 32, 34));
     }
 
     @Override

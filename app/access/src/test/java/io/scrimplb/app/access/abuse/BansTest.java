@@ -10,25 +10,18 @@ import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.peers.HybridClock;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.peers.SimulatedFleet;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
-import io.scrimplb.app.core.process.ManualWorker;
-import io.scrimplb.app.core.process.state.SavedStates;
-import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.membership.Member;
+import io.scrimplb.app.core.peers.TableSimulation;
+import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,7 +29,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -44,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Load balancers with real files, in simulated time. Messages take 20 ms. */
+/** Load balancers in simulated time. Messages take 20 ms. */
 class BansTest {
     private static final String CLIENT = "203.0.113.7";
     private static final Duration PROMISED = Duration.ofSeconds(2);
@@ -53,53 +45,31 @@ class BansTest {
     @TempDir
     Path directory;
 
-    private final ManualWorker time = new ManualWorker();
-    private final SimulatedNetwork network = new SimulatedNetwork();
+    private final Map<String, Balancer> balancers = new HashMap<>();
+    private final SimulatedFleet fleet =
+            new SimulatedFleet(1, 3, process -> balancers.put(process.id, new Balancer(process, new FeatureContext())));
+    private final SimulatedNetwork network = fleet.network;
     private String settings = "\"trusted-proxies\": [\"198.51.100.0/24\"], \"auto-ban\": {\"failures\": 3}";
-    private int processes;
 
     private final class Balancer {
         final String id;
-        final FeatureContext context = new FeatureContext();
-        final SavedStates files;
+        final SimulatedFleet.Host host;
+        final FeatureContext context;
         final Bans bans;
 
         @Nullable
         Predicate<InetAddress> banned;
 
         long heapBytes;
-        long pausedNanos;
 
-        Balancer(char name) throws Exception {
-            this(name, Duration.ZERO);
-        }
-
-        /** Uses the files of the last one with this name. */
-        Balancer(char name, Duration clockError) throws Exception {
-            Path file =
-                    Files.writeString(directory.resolve("lb.json"), "{\"load-balancer-config\": {" + settings + "}}");
-            LoadBalancerConfig config = new ConfigLoader(
-                            new ConfigSchema(List.of(new AutoBanSchema())), Map.of(), List.of())
-                    .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE))
-                    .config()
-                    .loadBalancer();
-            Peers peers = new Peers();
-            Instant start = Instant.parse("2026-11-21T00:00:00Z").plus(clockError);
-            id = name + "-" + processes++;
-            files = new SavedStates(new StateDirectory(directory.resolve("lb-" + name)), any -> time);
-            Roster roster = new Roster(
-                    peers, files, time, new HybridClock(() -> start.plusNanos(time.nanoTime()), time::nanoTime));
-            bans = new Bans(
-                    this::enforce, () -> config, peers, roster, files, time, () -> time.nanoTime() + pausedNanos);
-            roster.open();
+        Balancer(SimulatedFleet.Process process, FeatureContext context) {
+            this.context = context;
+            id = process.id;
+            host = process.host;
+            LoadBalancerConfig config = config();
+            Worker worker = process.worker();
+            bans = new Bans(this::enforce, () -> config, process.peers, process.roster, process.files, worker);
             bans.open(context);
-            network.join(
-                    new Member(
-                            id,
-                            "" + name,
-                            Role.LOAD_BALANCER,
-                            new InetSocketAddress(address("192.0.2." + (int) name), 9999)),
-                    peers);
         }
 
         private void enforce(@Nullable Predicate<InetAddress> next, long bytes) {
@@ -121,13 +91,38 @@ class BansTest {
 
         void fail(String client, int times) {
             IntStream.range(0, times).forEach(i -> bans.failedLogin(address(client)));
-            time.advance(PROMISED);
+            pass(PROMISED);
         }
     }
 
     @BeforeEach
     void delayMessages() {
-        network.delay(message -> time.after(Duration.ofMillis(20), message));
+        network.delay(message -> fleet.after(20, message));
+        network.delayViews((id, view) -> view.run());
+    }
+
+    private LoadBalancerConfig config() {
+        try {
+            Path file =
+                    Files.writeString(directory.resolve("lb.json"), "{\"load-balancer-config\": {" + settings + "}}");
+            return new ConfigLoader(new ConfigSchema(List.of(new AutoBanSchema())), Map.of(), List.of())
+                    .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE))
+                    .config()
+                    .loadBalancer();
+        } catch (Exception e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private Balancer start(char name) {
+        SimulatedFleet.Host host = fleet.hosts.get(name - 'a');
+        host.address = "192.0.2." + (int) name;
+        host.start();
+        return balancers.get(host.process().id);
+    }
+
+    private void pass(Duration time) {
+        fleet.run(time.toMillis());
     }
 
     private static InetAddress address(String text) {
@@ -136,78 +131,88 @@ class BansTest {
 
     private <T> T answer(CompletableFuture<T> future) {
         for (int step = 0; step < 1_000 && !future.isDone(); step++) {
-            time.advance(Duration.ofMillis(10));
+            pass(Duration.ofMillis(10));
         }
         assertThat(future).isDone();
         return future.join();
     }
 
-    /** Its files, as a process finds them that starts after a crash. */
-    private Balancer restartAlone(char name) throws Exception {
-        Path copy = Files.createDirectories(directory.resolve("lb-z/cluster"));
-        try (Stream<Path> files = Files.list(directory.resolve("lb-" + name + "/cluster"))) {
-            for (Path file : files.toList()) {
-                Files.copy(file, copy.resolve(file.getFileName()));
-            }
-        }
-        network.partition("z-" + processes);
-        return new Balancer('z');
+    @Test
+    void bansKeepThePromisesOfEveryTable() {
+        TableSimulation.of((process, context) -> {
+                    Balancer balancer = new Balancer(process, context);
+                    Bans bans = balancer.bans;
+                    return new TableSimulation.Replica(
+                            number -> {
+                                List<Network> contested = List.of(Network.parse("2001:db8::1"));
+                                var unused = number % 2 == 0
+                                        ? bans.ban(contested, Optional.empty(), "test")
+                                        : bans.unban(contested, "test");
+                                return bans.ban(List.of(Network.parse("203.0.113." + number)), Optional.empty(), "test")
+                                        .thenApply(Bans.Changed::replication);
+                            },
+                            number -> balancer.refuses("203.0.113." + number),
+                            () -> bans.page(Optional.empty(), 200));
+                })
+                .run();
     }
 
     @Test
     void anAcknowledgedBanHoldsEverywhereAndIsOnDisk() throws Exception {
-        List<Balancer> fleet = List.of(new Balancer('a'), new Balancer('b'), new Balancer('c'));
-        assertThat(fleet).allMatch(one -> one.banned == null);
+        List<Balancer> all = List.of(start('a'), start('b'), start('c'));
+        assertThat(all).allMatch(one -> one.banned == null);
 
-        assertThat(fleet.get(0).ban(CLIENT, HOUR).replication().message()).isEqualTo("saved on 3 of 3");
+        assertThat(all.get(0).ban(CLIENT, HOUR).replication().message()).isEqualTo("saved on 3 of 3");
 
-        assertThat(fleet).allMatch(one -> one.refuses(CLIENT) && !one.refuses("203.0.113.8"));
-        assertThat(restartAlone('c').refuses(CLIENT)).isTrue();
+        assertThat(all).allMatch(one -> one.refuses(CLIENT) && !one.refuses("203.0.113.8"));
+        fleet.hosts.forEach(SimulatedFleet.Host::kill);
+        assertThat(start('c').refuses(CLIENT)).isTrue();
     }
 
     @Test
     void aBanHoldsWithinTwoSecondsAlthoughMessagesAreLost() throws Exception {
-        Balancer a = new Balancer('a');
-        Balancer b = new Balancer('b');
-        network.lose(message -> time.nanoTime() < Duration.ofMillis(900).toNanos());
+        Balancer a = start('a');
+        Balancer b = start('b');
+        network.lose(message -> fleet.millis() < 900);
         var unused = a.bans.ban(List.of(Network.parse(CLIENT)), HOUR, "test");
-        time.runDue();
-        Balancer joined = new Balancer('c');
+        fleet.run(0);
+        Balancer joined = start('c');
 
-        time.advance(PROMISED);
+        pass(PROMISED);
 
         assertThat(List.of(b, joined)).allMatch(one -> one.refuses(CLIENT));
     }
 
     @Test
     void aBanEndsByItselfAndIsForgotten() throws Exception {
-        Balancer a = new Balancer('a');
+        Balancer a = start('a');
         a.ban(CLIENT, HOUR);
 
-        time.advance(Duration.ofHours(1));
+        pass(Duration.ofHours(1));
         assertThat(a.refuses(CLIENT)).isTrue();
-        time.advance(PROMISED);
+        pass(PROMISED);
         assertThat(a.refuses(CLIENT)).isFalse();
-        assertThat(time.isIdleAfter(Duration.ofMinutes(11))).isTrue();
+        assertThat(fleet.isIdleAfter(Duration.ofMinutes(11))).isTrue();
         assertThat(a.banned).isNull();
     }
 
     @Test
     void aPartitionHealsAndAnOldCopyUndoesNoUnbanWhateverTheClocksSay() throws Exception {
-        Balancer slow = new Balancer('a', Duration.ofDays(-1));
-        Balancer fast = new Balancer('b');
-        time.advance(PROMISED);
+        fleet.hosts.get(0).skew = Duration.ofDays(-1).toMillis();
+        Balancer slow = start('a');
+        Balancer fast = start('b');
+        pass(PROMISED);
         fast.ban(CLIENT, Optional.empty());
         network.partition(fast.id);
         fast.ban("203.0.113.9", Optional.empty());
-        time.advance(PROMISED);
+        pass(PROMISED);
 
-        assertThat(slow.unban(CLIENT).replication().message()).isEqualTo("provisional: saved on 1 of 2: b is away");
+        assertThat(slow.unban(CLIENT).replication().message()).isEqualTo("provisional: saved on 1 of 2: lb-b is away");
         slow.unban("203.0.113.9");
         slow.ban("203.0.113.10", HOUR);
-        time.advance(Duration.ofMinutes(30));
+        pass(Duration.ofMinutes(30));
         network.partition();
-        time.advance(PROMISED);
+        pass(PROMISED);
 
         assertThat(List.of(slow, fast))
                 .allMatch(one -> !one.refuses(CLIENT) && !one.refuses("203.0.113.9") && one.refuses("203.0.113.10"));
@@ -215,103 +220,91 @@ class BansTest {
 
     @Test
     void aNewBanNeverShortensAnExistingOne() throws Exception {
-        Balancer a = new Balancer('a');
+        Balancer a = start('a');
         a.ban(CLIENT, Optional.empty());
 
         assertThat(a.ban(CLIENT, Optional.of(Duration.ofMinutes(1))).warnings())
                 .singleElement()
                 .asString()
                 .contains("longer ban");
-        time.advance(Duration.ofMinutes(2));
+        pass(Duration.ofMinutes(2));
 
         assertThat(a.refuses(CLIENT)).isTrue();
     }
 
     @Test
     void theLongerOfTwoBansHoldsWhenAPartitionHeals() throws Exception {
-        Balancer a = new Balancer('a');
-        Balancer b = new Balancer('b');
+        Balancer a = start('a');
+        Balancer b = start('b');
         a.unban(CLIENT);
         network.partition(b.id);
         b.ban(CLIENT, HOUR);
-        time.advance(PROMISED);
+        pass(PROMISED);
         a.ban(CLIENT, Optional.of(Duration.ofMinutes(1)));
 
         network.partition();
-        time.advance(Duration.ofMinutes(2));
+        pass(Duration.ofMinutes(2));
 
         assertThat(List.of(a, b)).allMatch(one -> one.refuses(CLIENT));
     }
 
     @Test
-    void aFileWithoutTheTimesOfUnbansIsStillRead() throws Exception {
-        long[] words = Ban.pack(List.of(new Ban(Network.parse(CLIENT), false, 1, Ban.FOR_EVER, 0)));
-        Files.writeString(
-                Files.createDirectories(directory.resolve("lb-a/cluster")).resolve("bans-0"),
-                "bans 1\n" + Ban.encode(Arrays.copyOf(words, 4)));
-
-        assertThat(new Balancer('a').refuses(CLIENT)).isTrue();
-    }
-
-    @Test
     void aShorterBanAfterAnUnbanOutlastsTheOldCopyOfALongerOne() throws Exception {
-        Balancer a = new Balancer('a');
-        Balancer b = new Balancer('b');
+        Balancer a = start('a');
+        Balancer b = start('b');
         a.ban(CLIENT, Optional.empty());
         network.partition(b.id);
         a.unban(CLIENT);
         a.ban(CLIENT, Optional.of(Duration.ofMinutes(1)));
 
-        time.advance(Duration.ofHours(1));
+        pass(Duration.ofHours(1));
         network.partition();
-        time.advance(PROMISED);
+        pass(PROMISED);
 
         assertThat(List.of(a, b)).noneMatch(one -> one.refuses(CLIENT));
     }
 
     @Test
     void aDiskThatFailsIsNamedAlsoWhenTheBanIsRepeated() throws Exception {
-        Files.writeString(directory.resolve("lb-b"), "no directory");
-        Balancer a = new Balancer('a');
-        Balancer b = new Balancer('b');
+        Files.writeString(fleet.hosts.get(1).disk(), "no directory");
+        Balancer a = start('a');
+        Balancer b = start('b');
 
         for (Balancer asked : List.of(a, b, a)) {
             assertThat(asked.ban(CLIENT, HOUR).replication().message())
-                    .startsWith("provisional: saved on 1 of 2: b cannot save it");
+                    .startsWith("provisional: saved on 1 of 2: lb-b cannot save it");
         }
         assertThat(b.refuses(CLIENT)).isTrue();
 
         IntStream.range(0, 20).forEach(i -> b.ban("203.0.113." + i, HOUR));
-        assertThat(b.files.problems())
+        assertThat(b.host.process().files.problems())
                 .filteredOn(problem -> problem.message().contains("banned"))
                 .hasSize(1);
     }
 
     @Test
     void aFullListRefusesMoreAndReachesANewLoadBalancerBeforeItIsReady() throws Exception {
-        Balancer a = new Balancer('a');
+        Balancer a = start('a');
         List<Network> all = IntStream.range(0, Bans.MAX_BANS)
                 .mapToObj(i -> new Network(0x2001L << 48, i, 128))
                 .toList();
         answer(a.bans.ban(all, HOUR, "test"));
         assertThatThrownBy(() -> a.ban(CLIENT, HOUR)).hasMessageContaining("more than 120000 bans");
-        assertThat(a.ban("2001::1", Optional.empty()).replication().on()).containsExactly("a");
+        assertThat(a.ban("2001::1", Optional.empty()).replication().on()).containsExactly("lb-a");
         AtomicInteger onItsWay = new AtomicInteger();
         network.tap(message -> {
             assertThat(onItsWay.addAndGet(message.text().length())).isLessThan(400_000);
-            time.after(
-                    Duration.ofMillis(19),
-                    () -> onItsWay.addAndGet(-message.text().length()));
+            fleet.after(19, () -> onItsWay.addAndGet(-message.text().length()));
         });
 
-        Balancer b = new Balancer('b');
-        long joined = time.nanoTime();
+        Balancer b = start('b');
+        long joined = fleet.millis();
         while (!b.context.isCaughtUp()) {
-            time.advance(Duration.ofMillis(10));
+            pass(Duration.ofMillis(10));
         }
 
         assertThat(b.bans.count(false)).isEqualTo(Bans.MAX_BANS);
-        assertThat(Duration.ofNanos(time.nanoTime() - joined)).isLessThan(PROMISED);
+        assertThat(Duration.ofMillis(fleet.millis() - joined)).isLessThan(PROMISED);
         assertThat(b.heapBytes).isLessThan(4_000_000);
 
         network.partition(b.id);
@@ -319,7 +312,7 @@ class BansTest {
         List<Integer> sizes = new ArrayList<>();
         network.tap(message -> sizes.add(message.text().length()));
         network.partition();
-        time.advance(PROMISED);
+        pass(PROMISED);
         assertThat(b.refuses("2001::2")).isFalse();
         assertThat(sizes)
                 .as("only the page that differs is sent, in each direction")
@@ -329,19 +322,20 @@ class BansTest {
 
     @Test
     void aLoadBalancerThatWasPausedLetsClientsWaitUntilItHasTheBansThatItMissed() throws Exception {
-        Balancer a = new Balancer('a');
-        Balancer b = new Balancer('b');
-        time.advance(PROMISED);
+        Balancer a = start('a');
+        Balancer b = start('b');
+        pass(PROMISED);
         network.lose(message -> true);
         a.ban(CLIENT, HOUR);
 
-        b.pausedNanos += Duration.ofMinutes(1).toNanos();
+        b.host.freeze(60_000);
+        fleet.run(60_000);
         // The others need some time to take it back.
-        time.advance(Duration.ofSeconds(4));
+        pass(Duration.ofSeconds(4));
         assertThat(b.context.isCaughtUp()).isFalse();
         network.lose(message -> false);
         for (int step = 0; step < 200; step++) {
-            time.advance(Duration.ofMillis(10));
+            pass(Duration.ofMillis(10));
             assertThat(b.context.isCaughtUp()).isEqualTo(b.refuses(CLIENT));
         }
 
@@ -350,59 +344,58 @@ class BansTest {
 
     @Test
     void afterAPauseTheDigestsOfALoadBalancerThatHasMissedTheBanTooAreNotEnough() throws Exception {
-        Balancer a = new Balancer('a');
-        Balancer b = new Balancer('b');
-        Balancer c = new Balancer('c');
-        time.advance(PROMISED);
+        Balancer a = start('a');
+        Balancer b = start('b');
+        Balancer c = start('c');
+        pass(PROMISED);
         network.lose(message -> message.from().equals(a.id));
         a.ban(CLIENT, HOUR);
         network.delay(Runnable::run);
 
-        b.pausedNanos += Duration.ofMinutes(1).toNanos();
-        // This message has waited during the pause.
-        String digests = String.join(" ", Collections.nCopies(BanTable.SHARDS, "" + BanShard.EMPTY.digest()));
-        network.send(new SimulatedNetwork.Message(c.id, b.id, "bans-digests", digests));
-        time.advance(Duration.ofSeconds(1));
+        b.host.freeze(60_000);
+        fleet.run(60_000);
+
+        pass(Duration.ofSeconds(1));
         assertThat(b.context.isCaughtUp()).isFalse();
 
         network.lose(message -> false);
-        time.advance(Duration.ofSeconds(1));
+        pass(Duration.ofSeconds(1));
         assertThat(b.context.isCaughtUp()).isTrue();
         assertThat(b.refuses(CLIENT)).isTrue();
     }
 
     @Test
     void aLoadBalancerThatJoinsNeverMakesAnotherOneUnready() throws Exception {
-        Balancer a = new Balancer('a');
+        Balancer a = start('a');
         assertThat(a.context.isCaughtUp()).isTrue();
-        time.advance(Duration.ofHours(1));
+        pass(Duration.ofHours(1));
 
-        new Balancer('b');
+        start('b');
 
         for (int step = 0; step < 1_000; step++) {
             assertThat(a.context.isCaughtUp()).isTrue();
-            time.advance(Duration.ofMillis(10));
+            pass(Duration.ofMillis(10));
         }
     }
 
     @Test
     void aLoadBalancerThatNobodyAnswersServesWhatItHas() throws Exception {
         network.lose(message -> true);
-        Balancer silent = new Balancer('a');
+        Balancer silent = start('a');
         silent.ban(CLIENT, HOUR);
-        Balancer b = new Balancer('b');
+        Balancer b = start('b');
         assertThat(b.context.isCaughtUp()).isFalse();
 
-        time.advance(Duration.ofSeconds(4));
+        pass(Duration.ofSeconds(4));
         assertThat(b.context.isCaughtUp()).isTrue();
         network.lose(message -> false);
-        time.advance(BanExchange.COMPARE.multipliedBy(2));
+        pass(BanStore.DEFINITION.timing().interval().multipliedBy(2));
         assertThat(b.refuses(CLIENT)).isTrue();
     }
 
     @Test
     void anOperatorLearnsWhereAChangeHasNoEffectOrMayLockOutEverybody() throws Exception {
-        Balancer a = new Balancer('a');
+        Balancer a = start('a');
 
         assertThatThrownBy(() -> a.ban("198.51.100.1", HOUR))
                 .hasMessageContaining("trusted-proxies, which are never banned");
@@ -423,8 +416,8 @@ class BansTest {
 
     @Test
     void failedLoginsBanTheNetworkOfAClientEverywhereAndAnUnbanGivesItANewStart() throws Exception {
-        Balancer a = new Balancer('a');
-        Balancer b = new Balancer('b');
+        Balancer a = start('a');
+        Balancer b = start('b');
         a.fail("2001:db8::1", 2);
         assertThat(a.refuses("2001:db8::1")).isFalse();
 
@@ -439,13 +432,13 @@ class BansTest {
 
     @Test
     void anAutomaticBanEndsAndDoesNotShortenThatOfAnOperator() throws Exception {
-        Balancer a = new Balancer('a');
+        Balancer a = start('a');
         a.ban(CLIENT, HOUR);
         a.fail(CLIENT, 3);
         a.fail("203.0.113.8", 3);
         assertThat(a.bans.count(true)).isEqualTo(2);
 
-        time.advance(Duration.ofMinutes(16));
+        pass(Duration.ofMinutes(16));
 
         assertThat(a.refuses(CLIENT)).isTrue();
         assertThat(a.refuses("203.0.113.8")).isFalse();
@@ -454,7 +447,7 @@ class BansTest {
     @ParameterizedTest
     @ValueSource(strings = {"198.51.100.1", "127.0.0.1", "172.17.0.1", "0.0.0.0", "192.0.2.97"})
     void failedLoginsNeverBanAnAddressThatStandsForManyClients(String client) throws Exception {
-        Balancer a = new Balancer('a');
+        Balancer a = start('a');
 
         a.fail(client, 10);
 
@@ -464,7 +457,7 @@ class BansTest {
     @Test
     void failedLoginsBanNobodyByDefault() throws Exception {
         settings = "";
-        Balancer a = new Balancer('a');
+        Balancer a = start('a');
 
         a.fail(CLIENT, 1_000);
 

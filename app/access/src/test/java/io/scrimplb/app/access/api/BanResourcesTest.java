@@ -67,7 +67,7 @@ class BanResourcesTest {
         Peers peers = new Peers();
         files = new SavedStates(new StateDirectory(disk.getPath("/state")), Worker::named);
         Roster roster = new Roster(peers, files, worker, new HybridClock(new TestClock(), () -> 0));
-        Bans bans = new Bans((banned, bytes) -> {}, () -> config, peers, roster, files, worker, () -> 0);
+        Bans bans = new Bans((banned, bytes) -> {}, () -> config, peers, roster, files, worker);
         roster.open();
         bans.open(new FeatureContext());
         new SimulatedNetwork().join("a", peers);

@@ -10,6 +10,7 @@ import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import java.net.InetSocketAddress;
 import java.nio.file.FileSystem;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -55,6 +56,8 @@ public final class SimulatedFleet {
         /** How often its disk was wiped. */
         public int wipes;
 
+        public String address = "127.0.0.1";
+
         private boolean cutOff;
         private int starts;
         private Process process;
@@ -66,6 +69,10 @@ public final class SimulatedFleet {
         /** Whether its load balancer runs and is not paused. */
         public boolean responds() {
             return process != null && process.deferred == null;
+        }
+
+        public Path disk() {
+            return disks.getPath("/" + name + "-" + wipes);
         }
 
         /** Null while none runs. */
@@ -109,11 +116,18 @@ public final class SimulatedFleet {
             }
             record("pause " + name + " for " + millis + " ms");
             Process paused = process;
-            paused.deferred = new ArrayList<>();
+
             if (millis > FAILURE_DETECTION_MILLIS) {
                 after(FAILURE_DETECTION_MILLIS, () -> exclude(paused, true));
                 after(millis + random.nextInt(LONGEST_VIEW_DELAY_MILLIS), () -> exclude(paused, false));
             }
+            freeze(millis);
+        }
+
+        /** Like {@link #pause}, but the views of the cluster stay as they are. */
+        public void freeze(long millis) {
+            Process paused = process;
+            paused.deferred = new ArrayList<>();
             after(millis, () -> {
                 List<Runnable> due = paused.deferred;
                 paused.deferred = null;
@@ -142,7 +156,7 @@ public final class SimulatedFleet {
             this.host = host;
             id = host.name + host.starts;
             clock = ((InstantSource) () -> Instant.ofEpochMilli(START + millis() + host.skew)).withZone(ZoneOffset.UTC);
-            state = new StateDirectory(disks.getPath("/" + host.name + "-" + host.wipes));
+            state = new StateDirectory(host.disk());
             files = new SavedStates(state, name -> worker());
             roster = new Roster(peers, files, worker(), new HybridClock(clock, time::nanoTime));
         }
@@ -159,7 +173,10 @@ public final class SimulatedFleet {
 
         public Member member() {
             return new Member(
-                    id, host.name, Role.LOAD_BALANCER, new InetSocketAddress("127.0.0.1", 7_000 + hosts.indexOf(host)));
+                    id,
+                    host.name,
+                    Role.LOAD_BALANCER,
+                    new InetSocketAddress(host.address, 7_000 + hosts.indexOf(host)));
         }
 
         /** A worker in simulated time. It pauses and ends with this process. */
@@ -314,6 +331,11 @@ public final class SimulatedFleet {
 
     public void after(long millis, Runnable action) {
         time.after(Duration.ofMillis(millis), action);
+    }
+
+    /** Lets time pass, and returns whether no task is scheduled afterwards. */
+    public boolean isIdleAfter(Duration duration) {
+        return time.isIdleAfter(duration);
     }
 
     /** Lets time pass. */
