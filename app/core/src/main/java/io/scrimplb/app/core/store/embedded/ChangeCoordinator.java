@@ -1,21 +1,31 @@
 package io.scrimplb.app.core.store.embedded;
 
+import io.scrimplb.app.core.peers.Codec;
+import io.scrimplb.app.core.peers.PeerState;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Question;
+import io.scrimplb.app.core.peers.ReplicatedTable;
+import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.store.Edit;
 import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.core.store.SaveResult;
 import io.scrimplb.app.core.store.StoreException;
+import io.scrimplb.membership.Member;
+import io.scrimplb.seed.io.JsonBinding;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.function.BiConsumer;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,9 +40,6 @@ final class ChangeCoordinator {
     /** How long to wait for the coordinator. Longer than it waits itself. */
     static final long COORDINATOR_MILLIS = STORE_MILLIS + 1_000;
 
-    /** Between repetitions of a message that was not answered. */
-    static final long REPEAT_MILLIS = 500;
-
     /** How often an edit is adapted to what others changed in the meantime. */
     static final int MAX_TRIES = 20;
 
@@ -43,15 +50,44 @@ final class ChangeCoordinator {
         void refused(StoreException why);
     }
 
+    /**
+     * Asks the coordinator to accept a revision.
+     *
+     * @param history the sender's history of the document. It is sent after a refusal, because the coordinator may be out of date
+     */
+    record Proposal(Revision revision, Optional<DocumentHistory> history) {}
+
+    sealed interface Decision {}
+
+    record Accepted(Replication replication) implements Decision {}
+
+    /** @param history the coordinator's history of the document, if the revision did not follow it */
+    record Refused(StoreException.Kind kind, String message, Optional<DocumentHistory> history) implements Decision {}
+
+    private static final JsonBinding BINDING = JsonBinding.STANDARD
+            .with(Revision.class, RevisionCodec.Line.class, RevisionCodec.Line::of, RevisionCodec.Line::toRevision)
+            .with(
+                    DocumentHistory.class,
+                    String.class,
+                    RevisionCodec::writeWithKey,
+                    text -> RevisionCodec.readWithKey(text).orElseThrow());
+
+    /** JSON may double the length of a history. */
+    static final Question<Proposal, Decision> PROPOSE = new Question<>(
+                    "config-propose", Codec.of(BINDING, Proposal.class), Codec.of(BINDING, Decision.class))
+            .withMaxChars(2 * RevisionCodec.MAX_HISTORY_CHARS);
+
+    /** Asks a load balancer to store an accepted revision. The answer is its {@link DocumentTable#objection}, or empty. */
+    static final Question<Revision, String> STORE =
+            new Question<>("config-store", Codec.of(BINDING, Revision.class), Codec.TEXT);
+
     /** An edit that was made at this load balancer. */
     private static final class Request {
         private final Edit edit;
         private final Callback callback;
         private final long deadline;
-        private long sentAt;
         private int tries;
         private @Nullable Revision proposed;
-        private String coordinator = "";
 
         /** Coordinators that have got a revision for it and have not refused that. */
         private final Set<String> inDoubt = new HashSet<>();
@@ -64,87 +100,180 @@ final class ChangeCoordinator {
     }
 
     /** A revision that the others have to store. */
-    private static final class Round {
-        private final Revision revision;
-        private final long deadline;
-        private final Set<String> waiting;
-        private final Set<String> stored = new LinkedHashSet<>();
-        private final Map<String, String> objections = new TreeMap<>();
-        private final Set<String> askedBy = new LinkedHashSet<>();
-        private final List<Callback> callbacks = new ArrayList<>();
-        private long sentAt;
+    private final class Round {
+        private final Set<String> waiting = new LinkedHashSet<>(peers.otherIds());
+        private final Set<String> stored = new HashSet<>();
+        private final Map<String, String> objections = new HashMap<>();
+        private final Consumer<Replication> receiver;
 
-        private Round(Revision revision, Set<String> waiting, long now) {
-            this.revision = revision;
-            this.waiting = new LinkedHashSet<>(waiting);
-            this.sentAt = now;
-            this.deadline = now + STORE_MILLIS;
+        Round(Consumer<Replication> receiver) {
+            this.receiver = receiver;
+        }
+
+        void start(Revision revision) {
+            rounds.add(this);
+            String self = peers.view().map(view -> view.self().id()).orElse("");
+            table.objection(revision).ifPresent(objection -> objections.put(self, objection));
+            for (String id : waiting) {
+                peers.ask(STORE, id, revision, Duration.ofMillis(STORE_MILLIS), worker, answer -> record(id, answer));
+            }
+            onChange.run();
+            if (waiting.isEmpty()) {
+                finish();
+            }
+        }
+
+        private void record(String id, Optional<String> answer) {
+            if (answer.equals(Optional.of(""))) {
+                stored.add(id);
+            } else if (answer.isPresent()) {
+                objections.put(id, answer.get());
+            }
+            waiting.remove(id);
+            if (waiting.isEmpty()) {
+                finish();
+            }
+        }
+
+        void finish() {
+            if (rounds.remove(this)) {
+                receiver.accept(roster.replication(stored, objections));
+            }
         }
     }
 
     private final DocumentTable table;
-    private final DocumentExchange exchange;
-    private final StorePeers peers;
-    private final BiConsumer<String, StoreMessage> sender;
+    private final ReplicatedTable<DocumentHistory> replicated;
+    private final Peers peers;
     private final Roster roster;
+    private final Worker worker;
     private final BooleanSupplier caughtUp;
+    private final Runnable onChange;
     private final List<Request> requests = new ArrayList<>();
-    private final Map<String, Round> rounds = new LinkedHashMap<>();
+    private final List<Round> rounds = new ArrayList<>();
 
     /**
-     * @param sender sends a message to a load balancer
-     * @param caughtUp whether this load balancer has what the others have, as far as it can tell
+     * @param caughtUp whether this load balancer has the documents of the others, as far as it can tell
+     * @param onChange runs after the table may have changed
      */
     ChangeCoordinator(
             DocumentTable table,
-            DocumentExchange exchange,
-            StorePeers peers,
-            BiConsumer<String, StoreMessage> sender,
+            ReplicatedTable<DocumentHistory> replicated,
+            Peers peers,
             Roster roster,
-            BooleanSupplier caughtUp) {
+            Worker worker,
+            BooleanSupplier caughtUp,
+            Runnable onChange) {
         this.table = table;
-        this.exchange = exchange;
+        this.replicated = replicated;
         this.peers = peers;
-        this.sender = sender;
         this.roster = roster;
+        this.worker = worker;
         this.caughtUp = caughtUp;
+        this.onChange = onChange;
     }
 
-    void save(Edit edit, Callback callback, long now) {
-        Request request = new Request(edit, callback, now + COORDINATOR_MILLIS);
+    void open() {
+        peers.answerLater(PROPOSE, worker, this::decide);
+        peers.answerLater(STORE, worker, this::store);
+    }
+
+    void save(Edit edit, Callback callback) {
+        Request request = new Request(edit, callback, worker.millis() + COORDINATOR_MILLIS);
         requests.add(request);
-        propose(request, now);
+        propose(request);
     }
 
-    private void propose(Request request, long now) {
-        boolean mayWait = now < request.deadline;
-        if (mayWait && request.proposed == null && !(peers.viewed() && caughtUp.getAsBoolean())) {
+    /** Retries the edits that are waiting for this load balancer to catch up. */
+    void resumeWaiting() {
+        for (Request request : List.copyOf(requests)) {
+            if (request.proposed == null) {
+                propose(request);
+            }
+        }
+    }
+
+    /** Returns the oldest load balancer that shares documents, or nothing if that is this one. */
+    private Optional<String> coordinator() {
+        return peers.view()
+                .flatMap(view -> view.all().stream()
+                        .map(Member::id)
+                        .takeWhile(id -> !id.equals(view.self().id()))
+                        .filter(id -> replicated.stateOf(id) != PeerState.SILENT)
+                        .findFirst());
+    }
+
+    private void propose(Request request) {
+        long millisLeft = request.deadline - worker.millis();
+        if (millisLeft > 0 && request.proposed == null && !(peers.view().isPresent() && caughtUp.getAsBoolean())) {
             // This load balancer may have missed changes, and If-Match would be checked against an old revision.
             return;
         }
-        Optional<String> coordinator = mayWait ? peers.coordinator(now) : Optional.empty();
+        Optional<String> coordinator = millisLeft > 0 ? coordinator() : Optional.empty();
         try {
-            Revision revision = request.proposed;
-            if (revision == null || !(table.knows(revision) || table.follows(revision))) {
-                // Otherwise the same again: the coordinator may have accepted it already.
-                revision = table.prepare(request.edit, roster);
-                request.proposed = revision;
-            }
+            Revision revision = revisionFor(request);
             if (coordinator.isPresent()) {
-                request.coordinator = coordinator.get();
-                request.sentAt = now;
-                request.inDoubt.add(request.coordinator);
-                sender.accept(request.coordinator, new StoreMessage.Proposal(revision));
+                String id = coordinator.get();
+                request.inDoubt.add(id);
+                var proposal =
+                        new Proposal(revision, request.tries > 0 ? table.history(revision.key()) : Optional.empty());
+                peers.ask(
+                        PROPOSE,
+                        id,
+                        proposal,
+                        Duration.ofMillis(millisLeft),
+                        worker,
+                        decision -> apply(request, revision, id, decision.orElse(null)));
             } else {
                 table.commit(revision);
                 requests.remove(request);
-                round(revision, now).callbacks.add(request.callback);
-                finishRounds();
+                new Round(replication -> request.callback.saved(new SaveResult(revision, replication))).start(revision);
             }
         } catch (StoreException e) {
-            requests.remove(request);
-            request.callback.refused(unlessInDoubt(request, e));
+            refuse(request, e);
         }
+    }
+
+    /** Reuses the previous revision if possible, because a coordinator may already have accepted it. */
+    private Revision revisionFor(Request request) throws StoreException {
+        if (request.proposed == null || !(table.knows(request.proposed) || table.follows(request.proposed))) {
+            request.proposed = table.prepare(request.edit, roster);
+        }
+        return request.proposed;
+    }
+
+    /** @param decision null if the coordinator has left or has not answered in time */
+    private void apply(Request request, Revision revision, String coordinator, @Nullable Decision decision) {
+        if (!requests.contains(request)) {
+            return;
+        }
+        if (decision instanceof Accepted accepted) {
+            requests.remove(request);
+            request.callback.saved(new SaveResult(revision, accepted.replication()));
+        } else if (decision instanceof Refused refused) {
+            request.inDoubt.remove(coordinator);
+            refused.history().ifPresent(this::merge);
+            if (refused.kind() == StoreException.Kind.CHANGED && request.tries++ < MAX_TRIES) {
+                propose(request);
+            } else {
+                refuse(request, new StoreException(refused.kind(), refused.message()));
+            }
+        } else {
+            propose(request);
+        }
+    }
+
+    private void merge(DocumentHistory history) {
+        if (table.merge(history)) {
+            onChange.run();
+        }
+        // Either side may have missed changes of other documents too.
+        replicated.compareNow();
+    }
+
+    private void refuse(Request request, StoreException reason) {
+        requests.remove(request);
+        request.callback.refused(unlessInDoubt(request, reason));
     }
 
     /** A refusal promises that nothing has changed. */
@@ -155,152 +284,50 @@ final class ChangeCoordinator {
                 : refusal;
     }
 
-    private Round round(Revision revision, long now) {
-        return rounds.computeIfAbsent(revision.id(), id -> {
-            Round round = new Round(revision, peers.ids(), now);
-            table.objection(revision).ifPresent(why -> round.objections.put(peers.self(), why));
-            send(round);
-            return round;
-        });
-    }
-
-    private void send(Round round) {
-        round.waiting.forEach(id -> sender.accept(id, new StoreMessage.Change(round.revision)));
-    }
-
-    /** Another load balancer asks this one to accept a revision. */
-    void received(String from, StoreMessage.Proposal proposal, long now) {
+    private CompletableFuture<Decision> decide(Member from, Proposal proposal) {
+        if (!peers.otherIds().contains(from.id())) {
+            // The round would leave out the sender.
+            return Peers.noAnswer();
+        }
+        proposal.history().ifPresent(this::merge);
         Revision revision = proposal.revision();
+        CompletableFuture<Decision> decision = new CompletableFuture<>();
         try {
             table.commit(revision);
-            round(revision, now).askedBy.add(from);
-            finishRounds();
+            new Round(replication -> decision.complete(new Accepted(replication))).start(revision);
         } catch (StoreException e) {
-            if (e.kind() == StoreException.Kind.CHANGED) {
-                // One of the two does not have the latest revision.
-                exchange.sendHistory(from, revision.key(), true);
-            }
-            sender.accept(from, new StoreMessage.Refused(revision.id(), e.kind(), String.valueOf(e.getMessage())));
+            boolean outdated = e.kind() == StoreException.Kind.CHANGED;
+            decision.complete(new Refused(
+                    e.kind(),
+                    String.valueOf(e.getMessage()),
+                    outdated ? table.history(revision.key()) : Optional.empty()));
         }
+        return decision;
     }
 
-    void received(String from, StoreMessage.Refused refused, long now) {
-        for (Request request : requestsFor(from, refused.revision())) {
-            request.inDoubt.remove(from);
-            if (refused.kind() == StoreException.Kind.CHANGED && request.tries++ < MAX_TRIES) {
-                propose(request, now);
-            } else {
-                requests.remove(request);
-                request.callback.refused(unlessInDoubt(request, new StoreException(refused.kind(), refused.message())));
-            }
-        }
-    }
-
-    void received(String from, StoreMessage.Accepted accepted) {
-        for (Request request : requestsFor(from, accepted.revision())) {
-            Revision revision = request.proposed;
-            if (revision != null) {
-                requests.remove(request);
-                request.callback.saved(new SaveResult(revision, accepted.replication()));
-            }
-        }
-    }
-
-    private List<Request> requestsFor(String coordinator, String revision) {
-        return requests.stream()
-                .filter(request -> request.coordinator.equals(coordinator)
-                        && request.proposed != null
-                        && request.proposed.id().equals(revision))
-                .toList();
-    }
-
-    /** A revision that another load balancer has accepted. */
-    void received(String from, StoreMessage.Change change) {
-        Revision revision = change.revision();
+    private CompletableFuture<String> store(Member from, Revision revision) {
         if (table.follows(revision)) {
             table.append(revision);
+            onChange.run();
         } else if (!table.knows(revision)) {
-            // It comes again, and is known when the histories have been merged.
-            exchange.sendHistory(from, revision.key(), true);
-            return;
+            // The comparison fetches the revision, so that the request can be answered when it is resent.
+            replicated.compareNow();
+            return Peers.noAnswer();
         }
-        sender.accept(
-                from,
-                new StoreMessage.Stored(revision.id(), table.objection(revision).orElse("")));
-    }
-
-    void received(String from, StoreMessage.Stored stored) {
-        Round round = rounds.get(stored.revision());
-        if (round != null && round.waiting.remove(from)) {
-            if (stored.problem().isEmpty()) {
-                round.stored.add(from);
-            } else {
-                round.objections.put(from, stored.problem());
-            }
-            finishRounds();
-        }
-    }
-
-    /** Load balancers joined or left. */
-    void view(long now) {
-        rounds.values().forEach(round -> round.waiting.retainAll(peers.ids()));
-        finishRounds();
-        for (Request request : List.copyOf(requests)) {
-            if (!peers.coordinator(now).equals(Optional.of(request.coordinator))) {
-                propose(request, now);
-            }
-        }
+        return CompletableFuture.completedFuture(table.objection(revision).orElse(""));
     }
 
     boolean isBusy() {
-        return !rounds.isEmpty() || !requests.isEmpty();
-    }
-
-    /** Repeats what was not answered, and ends what takes too long. */
-    void tick(long now) {
-        if (!isBusy()) {
-            return;
-        }
-        for (Round round : rounds.values()) {
-            if (now >= round.deadline) {
-                round.waiting.clear();
-            } else if (now - round.sentAt >= REPEAT_MILLIS) {
-                round.sentAt = now;
-                send(round);
-            }
-        }
-        finishRounds();
-        for (Request request : List.copyOf(requests)) {
-            Revision proposed = request.proposed;
-            if (proposed == null || now >= request.deadline) {
-                propose(request, now);
-            } else if (now - request.sentAt >= REPEAT_MILLIS) {
-                request.sentAt = now;
-                sender.accept(request.coordinator, new StoreMessage.Proposal(proposed));
-            }
-        }
-    }
-
-    private void finishRounds() {
-        List<Round> finished = rounds.values().stream()
-                .filter(round -> round.waiting.isEmpty())
-                .toList();
-        for (Round round : finished) {
-            rounds.remove(round.revision.id());
-            SaveResult saved = new SaveResult(round.revision, roster.replication(round.stored, round.objections));
-            round.callbacks.forEach(callback -> callback.saved(saved));
-            round.askedBy.forEach(
-                    id -> sender.accept(id, new StoreMessage.Accepted(round.revision.id(), saved.replication())));
-        }
+        return !requests.isEmpty();
     }
 
     /** Refuses all edits that no load balancer has accepted, and no longer waits for others to store the rest. */
     void close() {
-        rounds.values().forEach(round -> round.waiting.clear());
-        finishRounds();
-        for (Request request : List.copyOf(requests)) {
-            request.callback.refused(unlessInDoubt(request, StoreException.closed()));
+        for (Round round : List.copyOf(rounds)) {
+            round.finish();
         }
-        requests.clear();
+        for (Request request : List.copyOf(requests)) {
+            refuse(request, StoreException.closed());
+        }
     }
 }

@@ -1,12 +1,11 @@
 package io.scrimplb.app.core.store.embedded;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.app.core.peers.TableDefinition;
 import io.scrimplb.app.core.store.Document;
 import io.scrimplb.app.core.store.DocumentContent;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Provenance;
 import io.scrimplb.app.core.store.Revision;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -42,8 +41,6 @@ final class DocumentHistory {
     /** Conflicts that are shown. Older ones are still in the history. */
     static final int MAX_CONFLICTS = 20;
 
-    private static final int DIGEST_DIGITS = 16;
-
     private static final Comparator<Revision> CURRENT_FIRST = Comparator.comparing(
                     (Revision head) -> head.provenance().kind() == Provenance.Kind.CONFLICT)
             .thenComparing(Revision.PRECEDENCE.reversed());
@@ -55,7 +52,7 @@ final class DocumentHistory {
     private final Set<String> replaced;
 
     private final Document document;
-    private final String digest;
+    private final long digest;
 
     private DocumentHistory(DocumentKey key, Map<String, Revision> all, Set<String> replaced, List<Revision> heads) {
         this.key = key;
@@ -129,17 +126,11 @@ final class DocumentHistory {
         return bounded;
     }
 
-    private static String digest(List<Revision> heads, Set<String> kept) {
+    private static long digest(List<Revision> heads, Set<String> kept) {
         StringBuilder all = new StringBuilder();
         heads.forEach(head -> all.append(head.id()).append(' '));
         new TreeSet<>(kept).forEach(id -> all.append(id).append(' '));
-        return digest(all.toString());
-    }
-
-    /** A short text that is different for different texts. */
-    static String digest(String text) {
-        return JdkCrypto.hex(JdkCrypto.sha256(text.getBytes(StandardCharsets.UTF_8)))
-                .substring(0, DIGEST_DIGITS);
+        return TableDefinition.hash(all.toString());
     }
 
     /** This history with further revisions, or this one if they are known. */
@@ -215,7 +206,7 @@ final class DocumentHistory {
     }
 
     /** Equal if two load balancers have the same revisions. */
-    String digest() {
+    long digest() {
         return digest;
     }
 }

@@ -13,6 +13,7 @@ import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -52,7 +53,6 @@ final class DocumentTable {
 
     private volatile Configuration current = Configuration.EMPTY;
 
-    private String digest = "";
     private boolean stale;
 
     DocumentTable(StoreFiles files, ConfigurationRules rules) {
@@ -103,14 +103,8 @@ final class DocumentTable {
         return Optional.ofNullable(histories.get(key));
     }
 
-    Iterable<DocumentHistory> all() {
+    Collection<DocumentHistory> all() {
         return histories.values();
-    }
-
-    /** Equal if two load balancers have the same revisions of the same documents. */
-    String digest() {
-        refresh();
-        return digest;
     }
 
     /**
@@ -337,12 +331,7 @@ final class DocumentTable {
         stale = false;
         forgetDeleted();
         SortedMap<DocumentKey, Document> documents = new TreeMap<>();
-        StringBuilder digests = new StringBuilder();
-        histories.forEach((key, history) -> {
-            documents.put(key, history.document());
-            digests.append(key).append(' ').append(history.digest()).append('\n');
-        });
-        digest = DocumentHistory.digest(digests.toString());
+        histories.forEach((key, history) -> documents.put(key, history.document()));
         current = new Configuration(documents);
     }
 

@@ -4,7 +4,6 @@ import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.PauseDetector;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.peers.Topic;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.StateDirectory;
@@ -37,16 +36,12 @@ import org.slf4j.LoggerFactory;
  * program. Thread-safe.
  */
 public final class EmbeddedStore implements ConfigStore {
-    /** Topic of the messages that load balancers send each other about the shared configuration. */
-    static final String TOPIC = "config";
 
     /**
      * The longest time that {@link #save} blocks. It takes eight seconds if the coordinator hangs, and longer only if the disk does.
      */
     private static final long SAVE_SECONDS = 15;
 
-    private static final Duration TICK = Duration.ofMillis(500);
-    private static final Duration IDLE_TICK = Duration.ofSeconds(1);
     /** The shortest time between two calls of the listeners for what comes from others, which are often many documents. */
     private static final long PAUSE_MILLIS = 50;
 
@@ -56,18 +51,12 @@ public final class EmbeddedStore implements ConfigStore {
     private final StateDirectory directory;
     private final SharedDocuments documents;
     private final Worker worker = Worker.named("config");
-    private final PauseDetector pauses = new PauseDetector(EmbeddedStore::millis);
-    private final Peers peers;
-    private final Topic<StoreMessage> topic;
-
+    private final PauseDetector pauses = new PauseDetector(worker::millis);
     private final List<Consumer<Configuration>> listeners = new ArrayList<>();
     private Configuration published = Configuration.EMPTY;
 
-    /** Answers that wait until the listeners have the new configuration. Only for the thread of the store. */
-    private final List<Runnable> answers = new ArrayList<>();
-
     /** Like the next field, only for the thread of the store. */
-    private long publishedAt = millis() - PAUSE_MILLIS;
+    private long publishedAt = worker.millis() - PAUSE_MILLIS;
 
     private boolean publishesSoon;
 
@@ -79,9 +68,8 @@ public final class EmbeddedStore implements ConfigStore {
     /** @param state directory for all state of this process */
     public EmbeddedStore(StateDirectory state, ConfigurationRules rules, Peers peers, Roster roster) {
         this.directory = directory(state);
-        this.peers = peers;
-        this.topic = peers.topic(TOPIC, StoreMessage.CODEC);
-        documents = new SharedDocuments(new DirectoryFiles(directory), rules, topic, roster, EmbeddedStore::millis);
+        this.documents = new SharedDocuments(
+                new DocumentTable(new DirectoryFiles(directory), rules), peers, roster, worker, () -> update(false));
     }
 
     /** Reads the configuration from disk. Edits wait for the first view. */
@@ -97,47 +85,42 @@ public final class EmbeddedStore implements ConfigStore {
         }
         publish();
         ConfigStore.super.open(context);
-        peers.watch(this::execute, documents::view);
-        topic.subscribe(this::execute, (from, message) -> documents.received(from.id(), message));
+        documents.open();
     }
 
     @Override
     public void start() {
-        worker.every(Duration.ZERO, () -> documents.isBusy() ? TICK : IDLE_TICK, () -> step(documents::tick));
+        documents.start();
     }
 
     static StateDirectory directory(StateDirectory state) {
         return state.below("shared-configuration").forThisProcessAlone();
     }
 
-    private void execute(Runnable task) {
-        worker.execute(() -> step(task));
-    }
-
-    /** Runs a step on the thread of the store. */
-    private void step(Runnable task) {
-        long began = millis();
+    /**
+     * Brings the listeners and the status up to date. Runs on the worker.
+     *
+     * @param immediately whether the listeners are called even within {@link #PAUSE_MILLIS} of the previous call
+     */
+    private void update(boolean immediately) {
+        long began = worker.millis();
         try {
-            task.run();
-            long since = millis() - publishedAt;
+            long since = worker.millis() - publishedAt;
             boolean complete = documents.isCaughtUp();
-            if (since >= PAUSE_MILLIS || !answers.isEmpty() || complete != caughtUp) {
+            if (since >= PAUSE_MILLIS || immediately || complete != caughtUp) {
                 publish();
                 caughtUp = complete;
             } else if (!publishesSoon) {
                 publishesSoon = true;
-                worker.after(Duration.ofMillis(PAUSE_MILLIS - since), () -> step(() -> publishesSoon = false));
+                worker.after(Duration.ofMillis(PAUSE_MILLIS - since), () -> {
+                    publishesSoon = false;
+                    update(false);
+                });
             }
             pauses.caughtUpTo(began);
         } finally {
             status = new StoreStatus(documents.table().writeProblem().stream().toList());
-            answers.forEach(Runnable::run);
-            answers.clear();
         }
-    }
-
-    private static long millis() {
-        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
 
     private void publish() {
@@ -148,7 +131,7 @@ public final class EmbeddedStore implements ConfigStore {
                 loaded = true;
                 reportConflicts(published, current);
                 published = current;
-                publishedAt = millis();
+                publishedAt = worker.millis();
                 listeners.forEach(listener -> listener.accept(current));
             }
         }
@@ -177,7 +160,7 @@ public final class EmbeddedStore implements ConfigStore {
     @Override
     public SaveResult save(Edit edit) throws StoreException {
         CompletableFuture<SaveResult> result = new CompletableFuture<>();
-        execute(() -> beginSave(edit, result));
+        worker.execute(() -> beginSave(edit, result));
         if (closed) {
             throw StoreException.closed();
         }
@@ -201,17 +184,26 @@ public final class EmbeddedStore implements ConfigStore {
             documents.save(edit, new ChangeCoordinator.Callback() {
                 @Override
                 public void saved(SaveResult saved) {
-                    answers.add(() -> result.complete(saved));
+                    answer(() -> result.complete(saved));
                 }
 
                 @Override
                 public void refused(StoreException why) {
-                    answers.add(() -> result.completeExceptionally(why));
+                    answer(() -> result.completeExceptionally(why));
                 }
             });
         } catch (RuntimeException | Error e) {
             result.completeExceptionally(e);
             throw e;
+        }
+    }
+
+    /** The listeners get the new configuration before the author of the change is answered. */
+    private void answer(Runnable completion) {
+        try {
+            update(true);
+        } finally {
+            completion.run();
         }
     }
 
@@ -244,7 +236,7 @@ public final class EmbeddedStore implements ConfigStore {
     @Override
     public void close() {
         closed = true;
-        execute(() -> {
+        worker.execute(() -> {
             documents.close();
             directory.close();
         });

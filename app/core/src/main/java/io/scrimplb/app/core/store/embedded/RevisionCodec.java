@@ -5,6 +5,7 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JsonPointer;
+import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.store.DocumentContent;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Provenance;
@@ -16,6 +17,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes and reads histories, for files and for other load balancers. Each revision is a line, so that damage costs only that
@@ -29,7 +34,39 @@ import java.util.Set;
  * Thread-safe.
  */
 final class RevisionCodec {
+    /** Maximum length of an encoded history, with its replaced revisions, 21 heads and ids. JSON may double the length of the content. */
+    static final int MAX_HISTORY_CHARS = 2 << 20;
+
+    /** Separates histories with an empty line. A damaged history is skipped, so that it does not hold up the others. */
+    static final Codec<List<DocumentHistory>> HISTORIES = new Codec<>(
+            histories -> histories.stream().map(RevisionCodec::writeWithKey).collect(Collectors.joining("\n")),
+            text -> Stream.of(text.split("\n\n"))
+                    .flatMap(part -> readWithKey(part).stream())
+                    .toList());
+
+    private static final Logger LOG = LoggerFactory.getLogger(RevisionCodec.class);
+
     private RevisionCodec() {}
+
+    /** Writes a history for another load balancer, with the key of the document on the first line. */
+    static String writeWithKey(DocumentHistory history) {
+        return history.key() + "\n" + write(history);
+    }
+
+    /** Returns nothing if the text is empty, or if any revision is damaged. */
+    static Optional<DocumentHistory> readWithKey(String text) {
+        if (text.isEmpty()) {
+            return Optional.empty();
+        }
+        String[] parts = text.split("\n", 2);
+        DocumentKey key = DocumentKey.parse(parts[0]);
+        Read read = read(key, parts[1]);
+        if (read.damaged() > 0) {
+            LOG.warn("another load balancer sent {} invalid revisions of {}", read.damaged(), key);
+            return Optional.empty();
+        }
+        return read.history();
+    }
 
     /** @param damaged number of lines that cannot be used */
     record Read(Optional<DocumentHistory> history, int damaged) {}

@@ -1,159 +1,151 @@
 package io.scrimplb.app.core.store.embedded;
 
-import io.scrimplb.app.core.peers.PauseDetector;
-import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.core.peers.PeerState;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.ReplicatedTable;
 import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.peers.Topic;
-import io.scrimplb.app.core.store.ConfigurationRules;
+import io.scrimplb.app.core.peers.TableDefinition;
+import io.scrimplb.app.core.peers.TableStorage;
+import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.store.Edit;
-import java.util.function.LongSupplier;
+import io.scrimplb.membership.Member;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
- * The shared configuration as one load balancer sees it: a state machine without threads, driven by messages, membership, edits and
- * time. Writes files. Only for the thread of the store, except {@link #table}.
+ * The shared configuration of one load balancer, as a replicated table of document histories. New revisions go through the
+ * {@link ChangeCoordinator}. All time and threads come from the worker, and after {@link #open} only {@link #table} may be called on another thread.
  */
-final class SharedDocuments {
-    /** Between attempts to write what could not be written. */
-    private static final long WRITE_AGAIN_MILLIS = 10_000;
+final class SharedDocuments implements TableStorage<DocumentHistory> {
+    /** The timeout is how long to wait for a load balancer that hangs, or that uses a database instead. */
+    static final TableDefinition<DocumentHistory> DEFINITION = TableDefinition.of(
+                    "config", RevisionCodec.HISTORIES, history -> history.key().toString(), DocumentHistory::digest)
+            .withMaxEntryChars(RevisionCodec.MAX_HISTORY_CHARS)
+            .withTimeout(Duration.ofSeconds(10));
+
+    /** A load balancer that is serving stops being ready while it fetches at least this many documents from a new peer. */
+    static final int FAR_BEHIND = 16;
 
     /** How long a start waits for a cluster, or for a majority of the known load balancers. Those that start together meet sooner. */
     static final long MEETING_MILLIS = 3_000;
 
+    /** Between attempts to write what could not be written. */
+    private static final long WRITE_AGAIN_MILLIS = 10_000;
+
+    private static final Duration TICK = Duration.ofMillis(500);
+    private static final Duration IDLE_TICK = Duration.ofSeconds(1);
+
     private final DocumentTable table;
-    private final StorePeers peers = new StorePeers();
-    private final DocumentExchange exchange;
-    private final ChangeCoordinator coordination;
-    private final Topic<StoreMessage> topic;
+    private final ReplicatedTable<DocumentHistory> replicated;
+    private final ChangeCoordinator coordinator;
+    private final Peers peers;
     private final Roster roster;
-    private final LongSupplier millis;
+    private final Worker worker;
+    private final Runnable onChange;
+
+    /** The number of documents that each peer has changed here during its first comparison, by id. */
+    private final Map<String, Integer> fetchedByPeer = new HashMap<>();
+
+    private boolean mergedSinceTick;
+    private boolean viewed;
     private long writtenAgainAt;
-    private long steppedAt;
     private long meetingUntil;
+    private volatile boolean starting = true;
 
-    /** Whether it has not caught up since its start or a pause. */
-    private boolean returning = true;
-
-    /** @param millis a clock that only goes forward */
-    SharedDocuments(
-            StoreFiles files, ConfigurationRules rules, Topic<StoreMessage> topic, Roster roster, LongSupplier millis) {
-        this.topic = topic;
+    /** @param onChange runs on the worker after the documents or {@link #isCaughtUp} may have changed, and at least once a second */
+    SharedDocuments(DocumentTable table, Peers peers, Roster roster, Worker worker, Runnable onChange) {
+        this.table = table;
+        this.peers = peers;
         this.roster = roster;
-        this.millis = millis;
-        this.table = new DocumentTable(files, rules);
-        this.exchange = new DocumentExchange(table, topic::send);
-        this.coordination = new ChangeCoordinator(table, exchange, peers, topic::send, roster, this::isCaughtUp);
-        this.steppedAt = millis.getAsLong();
-        this.meetingUntil = steppedAt + MEETING_MILLIS;
+        this.worker = worker;
+        this.onChange = onChange;
+        this.replicated = new ReplicatedTable<>(DEFINITION, this, peers, roster, worker);
+        this.coordinator = new ChangeCoordinator(table, replicated, peers, roster, worker, this::isCaughtUp, onChange);
+        this.meetingUntil = worker.millis() + MEETING_MILLIS;
+    }
+
+    /** Starts answering the other load balancers. Load the table first. */
+    void open() {
+        coordinator.open();
+        replicated.onComparisonEnd(this::resume);
+        replicated.openWithReadiness(() -> !starting && replicated.isCaughtUp());
+        peers.watch(worker, view -> resume());
+    }
+
+    void start() {
+        worker.every(Duration.ZERO, () -> coordinator.isBusy() || !isCaughtUp() ? TICK : IDLE_TICK, this::tick);
     }
 
     DocumentTable table() {
         return table;
     }
 
-    /** The time of a step. Notices a pause before it. */
-    private long now() {
-        long now = millis.getAsLong();
-        if (now - steppedAt >= PauseDetector.PAUSE_MILLIS) {
-            peers.reset(now);
-            returning = true;
-            if (!peers.ids().isEmpty()) {
-                meetingUntil = now + StorePeers.HELLO_TIMEOUT_MILLIS;
-            }
-        }
-        steppedAt = now;
-        return now;
+    @Override
+    public CompletableFuture<List<Shard<DocumentHistory>>> read() {
+        table.refresh();
+        return CompletableFuture.completedFuture(DEFINITION.snapshot(table.all()));
     }
 
-    /**
-     * Whether this load balancer has the documents of the others, as far as it can tell. One that serves already is behind only while more
-     * documents come than one exchange brings. So a load balancer that joins does not make the others unready.
-     */
+    @Override
+    public CompletableFuture<?> merge(Optional<Member> sender, List<DocumentHistory> histories) {
+        for (DocumentHistory history : histories) {
+            if (table.merge(history)) {
+                mergedSinceTick = true;
+                sender.ifPresent(peer -> fetchedByPeer.merge(peer.id(), 1, Integer::sum));
+            }
+        }
+        onChange.run();
+        return CompletableFuture.completedFuture(true);
+    }
+
+    /** Returns whether this load balancer has the documents of the others, as far as it can tell. */
     boolean isCaughtUp() {
-        long now = now();
-        boolean missesOthers = !peers.viewed()
-                || (!roster.hasMajority() && !roster.unreachable().isEmpty());
-        boolean behind = peers.isAnyAhead(table::digest, returning ? 0 : DocumentExchange.STEP, now);
-        returning &= behind || (missesOthers && now < meetingUntil);
-        return !returning && !behind;
+        if (!viewed && peers.view().isPresent()) {
+            viewed = true;
+            meetingUntil = worker.millis() + MEETING_MILLIS;
+        }
+        boolean missesOthers =
+                !viewed || (!roster.hasMajority() && !roster.unreachable().isEmpty());
+        List<String> fetching = peers.otherIds().stream()
+                .filter(id -> replicated.stateOf(id) == PeerState.FETCHING)
+                .toList();
+        if (fetching.isEmpty() && (!missesOthers || worker.millis() >= meetingUntil)) {
+            starting = false;
+        }
+        fetchedByPeer.keySet().retainAll(fetching);
+        boolean farBehind = fetchedByPeer.values().stream().anyMatch(count -> count >= FAR_BEHIND);
+        return replicated.isCaughtUp() && !starting && !farBehind;
     }
 
     /** Starts an edit. The callback gets the result now or later. */
     void save(Edit edit, ChangeCoordinator.Callback callback) {
-        coordination.save(edit, callback, now());
+        coordinator.save(edit, callback);
     }
 
-    void view(PeerView view) {
-        long now = now();
-        if (!peers.viewed()) {
-            meetingUntil = now + MEETING_MILLIS;
+    private void tick() {
+        if (mergedSinceTick) {
+            // A merge may have created a revision that no other load balancer has.
+            mergedSinceTick = false;
+            replicated.compareNow();
         }
-        peers.view(view, now);
-        exchange.view(peers.ids());
-        coordination.view(now);
-        tick();
-    }
-
-    /** To be called some times a second. */
-    void tick() {
-        long now = now();
-        peers.dueForHello(table.digest(), now).forEach(id -> sendHello(id, true));
-        coordination.tick(now);
-        if (now - writtenAgainAt >= WRITE_AGAIN_MILLIS) {
-            writtenAgainAt = now;
+        if (worker.millis() - writtenAgainAt >= WRITE_AGAIN_MILLIS) {
+            writtenAgainAt = worker.millis();
             table.writeAgain();
         }
+        resume();
     }
 
-    /** Whether a change waits for an answer, or this load balancer catches up. */
-    boolean isBusy() {
-        return coordination.isBusy() || !isCaughtUp();
-    }
-
-    private void sendHello(String id, boolean answer) {
-        topic.send(id, new StoreMessage.Hello(table.digest(), answer));
-    }
-
-    private void received(String from, StoreMessage.Hello hello, long now) {
-        peers.helloReceived(from, hello);
-        if (hello.answer()) {
-            sendHello(from, false);
-            if (peers.mayCompare(from, table.digest(), now)) {
-                exchange.sendDigests(from);
-            }
-        }
-    }
-
-    /** A message from another load balancer. */
-    void received(String from, StoreMessage message) {
-        long now = now();
-        if (!peers.ids().contains(from)) {
-            return;
-        }
-        if (message instanceof StoreMessage.Hello hello) {
-            received(from, hello, now);
-        } else if (message instanceof StoreMessage.Digests digests) {
-            if (exchange.received(from, digests)) {
-                sendHello(from, true);
-            }
-        } else if (message instanceof StoreMessage.HistoryPart part) {
-            if (exchange.received(from, part)) {
-                peers.newsReceived(from, now);
-            }
-        } else if (message instanceof StoreMessage.Proposal proposal) {
-            coordination.received(from, proposal, now);
-        } else if (message instanceof StoreMessage.Accepted accepted) {
-            coordination.received(from, accepted);
-        } else if (message instanceof StoreMessage.Refused refused) {
-            coordination.received(from, refused, now);
-        } else if (message instanceof StoreMessage.Change change) {
-            coordination.received(from, change);
-        } else if (message instanceof StoreMessage.Stored stored) {
-            coordination.received(from, stored);
-        }
+    private void resume() {
+        coordinator.resumeWaiting();
+        onChange.run();
     }
 
     /** Refuses all edits that are not done. */
     void close() {
-        coordination.close();
+        coordinator.close();
     }
 }

@@ -2,6 +2,8 @@ package io.scrimplb.app.core.store.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.peers.Question;
+import io.scrimplb.app.core.peers.SimulatedFleet;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.store.Document;
 import io.scrimplb.app.core.store.DocumentContent;
@@ -13,6 +15,7 @@ import io.scrimplb.app.core.store.SaveResult;
 import io.scrimplb.app.core.store.StoreException;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -54,8 +57,9 @@ final class SharedDocumentsTest {
         return host.documents().table().current().contents("applications");
     }
 
-    private static String encode(StoreMessage message) {
-        return StoreMessage.CODEC.encoder().apply(message);
+    private <Q> void ask(Question<Q, ?> question, Q request) {
+        SimulatedFleet.Process sender = b.machine.process();
+        sender.peers.ask(question, a.id(), request, Duration.ofSeconds(1), sender.worker(), answer -> {});
     }
 
     private void startBoth() {
@@ -102,11 +106,11 @@ final class SharedDocumentsTest {
     }
 
     @Test
-    void aBurstOfTheLargestHistoriesReachesASlowStoreAlthoughItsQueueOverflows() {
+    void aBurstOfTheLargestHistoriesReachesASlowStore() {
         a.start();
         cluster.run(5_000);
         String text = "\\\"".repeat((DocumentContent.MAX_CHARS - 14) / 2);
-        for (int i = 0; i < 3 * DocumentExchange.STEP; i++) {
+        for (int i = 0; i < 3 * SharedDocuments.FAR_BEHIND; i++) {
             save(
                     a,
                     Edits.put(
@@ -116,11 +120,13 @@ final class SharedDocumentsTest {
                             ""));
         }
 
-        b.queueMillis = 500;
         b.start();
-        cluster.run(20_000);
+        for (int i = 0; i < 40; i++) {
+            b.machine.pause(499);
+            cluster.run(500);
+        }
 
-        assertThat(applications(b)).hasSize(DocumentExchange.STEP).isEqualTo(applications(a));
+        assertThat(applications(b)).hasSize(SharedDocuments.FAR_BEHIND).isEqualTo(applications(a));
     }
 
     @Test
@@ -513,14 +519,13 @@ final class SharedDocumentsTest {
         List<String> texts =
                 new ArrayList<>(List.of("", "{", "[]", "{\"v\":2}", "{\"type\":\"digests\",\"digests\":{\"x\":1}}"));
         for (Revision bad : List.of(forged, noObject)) {
-            texts.add(encode(new StoreMessage.Change(bad)));
-            texts.add(encode(new StoreMessage.Proposal(bad)));
-            texts.add(encode(new StoreMessage.HistoryPart(BLOG, 0, true, false, RevisionCodec.write(bad))));
+            ask(ChangeCoordinator.STORE, bad);
+            ask(ChangeCoordinator.PROPOSE, new ChangeCoordinator.Proposal(bad, Optional.empty()));
+            texts.add(BLOG + "\n" + RevisionCodec.write(bad));
         }
-        texts.add(encode(new StoreMessage.HistoryPart(BLOG, 0, true, false, "{\"replaced\":[\"" + good.id() + "\"]}")));
-
-        texts.forEach(text ->
-                cluster.fleet.network.send(new SimulatedNetwork.Message(b.id(), a.id(), EmbeddedStore.TOPIC, text)));
+        texts.add(BLOG + "\n{\"replaced\":[\"" + good.id() + "\"]}");
+        texts.forEach(text -> cluster.fleet.network.send(
+                new SimulatedNetwork.Message(b.id(), a.id(), SharedDocuments.DEFINITION.name(), text)));
         cluster.run(1_000);
 
         assertThat(table.current().documents().get(BLOG)).isEqualTo(new Document(good, List.of()));

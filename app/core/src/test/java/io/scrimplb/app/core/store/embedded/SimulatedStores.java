@@ -3,18 +3,14 @@ package io.scrimplb.app.core.store.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.peers.SimulatedFleet;
-import io.scrimplb.app.core.peers.Topic;
-import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.store.ConfigurationRules;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 
 /** Embedded stores in a {@link SimulatedFleet}, with files that can be full and with crashes while they are written. */
 final class SimulatedStores {
-    private static final Duration TICK = Duration.ofMillis(500);
 
     /** The store of one machine, over all restarts. */
     final class Host {
@@ -22,9 +18,6 @@ final class SimulatedStores {
         final String name;
         final SimulatedFiles files = new SimulatedFiles();
         ConfigurationRules rules = ConfigurationRules.NONE;
-
-        /** How long a received message waits for the store. */
-        long queueMillis;
 
         private SharedDocuments documents;
         private int wipes;
@@ -56,20 +49,21 @@ final class SimulatedStores {
                 wipes = machine.wipes;
                 files.files.clear();
             }
-            Topic<StoreMessage> topic = process.peers.topic(EmbeddedStore.TOPIC, StoreMessage.CODEC);
-            SharedDocuments started = new SharedDocuments(files, rules, topic, process.roster, fleet::millis);
+            var started = new SharedDocuments(
+                    new DocumentTable(files, rules), process.peers, process.roster, process.worker(), this::publish);
             documents = started;
             try {
                 started.table().load();
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            Worker worker = process.worker();
-            topic.subscribe(
-                    task -> worker.after(Duration.ofMillis(queueMillis), task),
-                    (from, message) -> started.received(from.id(), message));
-            process.peers.watch(worker, started::view);
-            worker.every(TICK, started::tick);
+            started.open();
+            started.start();
+        }
+
+        private void publish() {
+            documents.table().refresh();
+            documents.isCaughtUp();
         }
     }
 

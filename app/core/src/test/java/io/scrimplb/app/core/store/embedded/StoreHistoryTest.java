@@ -1,16 +1,22 @@
 package io.scrimplb.app.core.store.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.peers.SimulatedFleet;
+import io.scrimplb.app.core.peers.TableSimulation;
 import io.scrimplb.app.core.store.Configuration;
+import io.scrimplb.app.core.store.ConfigurationRules;
 import io.scrimplb.app.core.store.Document;
 import io.scrimplb.app.core.store.DocumentContent;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Edit;
+import io.scrimplb.app.core.store.Edits;
 import io.scrimplb.app.core.store.Provenance;
 import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.core.store.SaveResult;
@@ -24,6 +30,8 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -107,6 +115,42 @@ final class StoreHistoryTest {
         if (seeds.length > 1) {
             assertThat(figures).containsKeys("SAVED", "PROVISIONAL", "REFUSED", "UNKNOWN", "conflicts");
         }
+    }
+
+    @Test
+    void documentsKeepThePromisesOfEveryTable() {
+        TableSimulation.of(StoreHistoryTest::replica).run();
+    }
+
+    private static TableSimulation.Replica replica(SimulatedFleet.Process process, FeatureContext context) {
+        DocumentTable table = new DocumentTable(
+                new StoreFiles.DirectoryFiles(process.state.below("documents")), ConfigurationRules.NONE);
+        assertThatNoException().isThrownBy(table::load);
+        var documents = new SharedDocuments(table, process.peers, process.roster, process.worker(), table::refresh);
+        documents.open();
+        documents.start();
+        context.addCatchUpCheck(() -> documents.isCaughtUp() ? List.of() : List.of("catching up"));
+        IntFunction<DocumentKey> key = number -> new DocumentKey("applications", "app" + number);
+        return new TableSimulation.Replica(
+                number -> create(documents, key.apply(number)),
+                number -> table.history(key.apply(number)).isPresent(),
+                table::current);
+    }
+
+    private static CompletableFuture<Replication> create(SharedDocuments documents, DocumentKey key) {
+        CompletableFuture<Replication> result = new CompletableFuture<>();
+        documents.save(Edits.put(key, "{}", "anna", ""), new ChangeCoordinator.Callback() {
+            @Override
+            public void saved(SaveResult saved) {
+                result.complete(saved.replication());
+            }
+
+            @Override
+            public void refused(StoreException reason) {
+                result.completeExceptionally(reason);
+            }
+        });
+        return result;
     }
 
     private void run(long seed) {
