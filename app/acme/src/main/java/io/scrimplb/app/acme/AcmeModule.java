@@ -32,6 +32,7 @@ public final class AcmeModule implements FeatureModule {
                         balancer.certificates(),
                         balancer.metrics(),
                         balancer.peers(),
+                        balancer.roster(),
                         balancer.clock()),
                 balancer.isReplacing());
         balancer.extend(acme);

@@ -28,31 +28,19 @@ final class AcmeMembers {
     /** How long to wait for the certificates of one that takes part. */
     static final Duration SYNC_TIMEOUT = Duration.ofSeconds(30);
 
-    /**
-     * Between hellos that are not answered. A hello is lost if the other load balancer has not seen this one join
-     * yet.
-     */
-    private static final Duration RETRY = Duration.ofMillis(500);
-
-    /** The same after {@link #HELLO_TIMEOUT}. The other one is probably busy, and each answer costs it much. */
-    private static final Duration LATE_RETRY = Duration.ofSeconds(2);
-
-    /** Between hellos of a load balancer that has sent everything, in case a message was lost. */
+    /** Interval between hellos, which refresh the addresses and challenges of a load balancer. */
     private static final Duration REPEAT = Duration.ofMinutes(1);
 
-    private static final class PeerState {
+    private static final class Peer {
         private Instant since;
         private @Nullable PublicKey key;
         private @Nullable Instant helloSentAt;
         private Set<InetAddress> addresses = Set.of();
         private boolean complete;
 
-        /** Whether a certificate that it sent since the last hello was kept here. */
-        private boolean useful;
-
         private long confirmed = Long.MIN_VALUE;
 
-        private PeerState(Instant since) {
+        private Peer(Instant since) {
             this.since = since;
         }
 
@@ -70,7 +58,7 @@ final class AcmeMembers {
         }
     }
 
-    private final Map<String, PeerState> others = new LinkedHashMap<>();
+    private final Map<String, Peer> others = new LinkedHashMap<>();
     private List<Member> order = List.of();
     private String self = "";
 
@@ -84,7 +72,7 @@ final class AcmeMembers {
         List<String> gone = view.left().stream().map(Member::id).toList();
         awaited(now).stream().filter(gone::contains).forEach(id -> missed = id);
         gone.forEach(others::remove);
-        view.joined().forEach(member -> others.put(member.id(), new PeerState(now)));
+        view.joined().forEach(member -> others.put(member.id(), new Peer(now)));
         return gone;
     }
 
@@ -113,7 +101,7 @@ final class AcmeMembers {
      */
     Optional<String> leader(Instant now) {
         for (Member member : order) {
-            PeerState other = others.get(member.id());
+            Peer other = others.get(member.id());
             if (other == null || other.key != null) {
                 return Optional.of(member.id());
             }
@@ -128,9 +116,7 @@ final class AcmeMembers {
     List<String> dueForHello(Instant now) {
         List<String> due = new ArrayList<>();
         others.forEach((id, other) -> {
-            Duration retry = other.isTooLate(now) ? LATE_RETRY : RETRY;
-            Duration pause = other.isAwaited(now) ? retry : REPEAT;
-            if (other.helloSentAt == null || !now.isBefore(other.helloSentAt.plus(pause))) {
+            if (other.helloSentAt == null || !now.isBefore(other.helloSentAt.plus(REPEAT))) {
                 other.helloSentAt = now;
                 due.add(id);
             }
@@ -138,53 +124,29 @@ final class AcmeMembers {
         return due;
     }
 
-    /** Whether a load balancer has sent everything it had. */
-    boolean isComplete(String id) {
-        PeerState other = others.get(id);
-        return other != null && other.complete;
-    }
-
     /** A load balancer has sent a hello, so it takes part. */
     void helloReceived(String id, PublicKey key, Set<InetAddress> addresses) {
-        PeerState other = others.get(id);
+        Peer other = others.get(id);
         if (other != null) {
             other.key = key;
             other.addresses = addresses;
         }
     }
 
-    /** A certificate from this load balancer was kept. */
-    void useful(String id) {
-        PeerState other = others.get(id);
+    /** Records that all certificates of a load balancer have been fetched. */
+    void markFetched(String id) {
+        Peer other = others.get(id);
         if (other != null) {
-            other.useful = true;
+            other.complete = true;
+            if (id.equals(missed)) {
+                missed = null;
+            }
         }
-    }
-
-    /**
-     * A load balancer has answered a hello.
-     *
-     * @param more whether it has more certificates than it sent
-     * @return whether to send another hello at once. Not if nothing of its answer was kept: it would send the same again,
-     *     without end
-     */
-    boolean answered(String id, boolean more) {
-        PeerState other = others.get(id);
-        if (other == null) {
-            return false;
-        }
-        boolean again = more && other.useful;
-        other.complete |= !more;
-        if (other.complete && id.equals(missed)) {
-            missed = null;
-        }
-        other.useful = false;
-        return again;
     }
 
     /** A load balancer answers the challenges of this one, up to a revision. */
     void confirmed(String id, long revision) {
-        PeerState other = others.get(id);
+        Peer other = others.get(id);
         if (other != null) {
             other.confirmed = Math.max(other.confirmed, revision);
         }
@@ -227,7 +189,7 @@ final class AcmeMembers {
         return missed != null;
     }
 
-    private List<String> ids(Predicate<PeerState> which) {
+    private List<String> ids(Predicate<Peer> which) {
         return others.entrySet().stream()
                 .filter(entry -> which.test(entry.getValue()))
                 .map(Map.Entry::getKey)

@@ -6,13 +6,12 @@ import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.ClockSteps;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.Member;
 import io.scrimplb.proxy.spec.ChallengeSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
@@ -28,7 +27,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,8 +36,6 @@ import org.slf4j.LoggerFactory;
  * but for {@link #renew}, return at once; events are handled on the event thread.
  */
 public final class AcmeService implements Feature {
-    /** Topic of the messages that load balancers send each other about certificates. */
-    static final String TOPIC = "acme";
 
     private static final Logger LOG = LoggerFactory.getLogger(AcmeService.class);
 
@@ -47,12 +44,8 @@ public final class AcmeService implements Feature {
     /** How often to retry failed writes, and to look for things to forget. */
     private static final Duration PRUNE_INTERVAL = Duration.ofMinutes(1);
 
-    /** Checks for other load balancers at a time. Each takes some seconds at most, see {@link PreflightCheck}. */
-    private static final int MAX_CHECKS = 8;
-
     private final AcmeSettings settings;
     private final Peers peers;
-    private final Topic<SharingMessage> topic;
     private final AcmeState state;
     private final AcmeClient client;
     private final CertificatePublisher publisher;
@@ -70,15 +63,20 @@ public final class AcmeService implements Feature {
     private final ClockSteps clockSteps;
 
     private Instant prunedAt = Instant.EPOCH;
-    private int checks;
 
     /**
      * @param registry gets certificates and challenges: those from disk in {@link #open}, others later on the event thread
      */
-    public AcmeService(AcmeSettings settings, CertificateRegistry registry, Metrics meters, Peers peers, Clock clock) {
+    public AcmeService(
+            AcmeSettings settings,
+            CertificateRegistry registry,
+            Metrics meters,
+            Peers peers,
+            Roster roster,
+            Clock clock) {
         this.settings = settings;
         this.peers = peers;
-        this.topic = peers.topic(TOPIC, SharingCodec.of(settings.authorityName()));
+
         this.clockSteps = new ClockSteps(clock.instant(), System.nanoTime());
         this.state = new AcmeState(
                 new StateDirectory(settings.state())
@@ -87,7 +85,14 @@ public final class AcmeService implements Feature {
                         .forThisProcessAlone(),
                 clock);
         this.publisher = new CertificatePublisher(registry, state, settings);
-        this.sharing = new CertificateSharing(state, topic, this::ownAddresses, this::checkForOther);
+        this.sharing = new CertificateSharing(
+                state,
+                settings.authorityName(),
+                peers,
+                roster,
+                workers.events(),
+                this::ownAddresses,
+                this::publishShared);
         this.client = new AcmeClient(settings);
         OrderContext context = new OrderContext(settings, client, check, state, sharing, publisher, workers);
         this.renewals = new EarlyRenewals(state, context);
@@ -108,7 +113,7 @@ public final class AcmeService implements Feature {
         context.addProblems(problems);
         // On the cluster's thread: the wait must have begun when the routing says that it is settled.
         peers.watch(Runnable::run, this::viewChanged);
-        topic.subscribe(workers.events(), this::received);
+        sharing.open(this::checkForOther);
     }
 
     @Override
@@ -135,11 +140,9 @@ public final class AcmeService implements Feature {
         workers.events().execute(wait::viewHandled);
     }
 
-    private void received(Member from, SharingMessage message) {
-        if (sharing.received(from.id(), message)) {
-            publisher.markStale();
-            publisher.publishChallenges();
-        }
+    private void publishShared() {
+        publisher.markStale();
+        publisher.publishChallenges();
         updateAwaited();
     }
 
@@ -154,7 +157,7 @@ public final class AcmeService implements Feature {
         List<ChallengeSpec> now = List.copyOf(challenges);
         workers.events().execute(() -> {
             state.challenges().shown(now);
-            sharing.challengesShown();
+
             updateAwaited();
         });
     }
@@ -254,28 +257,8 @@ public final class AcmeService implements Feature {
         return own;
     }
 
-    /** Fetches a challenge for another load balancer. */
-    private void checkForOther(SharingMessage.CheckRequest request, Consumer<PreflightCheck.Result> answer) {
-        if (checks >= MAX_CHECKS) {
-            answer.accept(new PreflightCheck.Result(PreflightCheck.Outcome.UNKNOWN, "too many checks at a time"));
-            return;
-        }
-        checks++;
-        workers.start(state.now(), task -> {
-            PreflightCheck.Result result =
-                    new PreflightCheck.Result(PreflightCheck.Outcome.UNKNOWN, "the check was interrupted");
-            try {
-                result = check.fetch(request.challenge(), request.port());
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            } finally {
-                PreflightCheck.Result found = result;
-                workers.events().execute(() -> {
-                    checks--;
-                    answer.accept(found);
-                });
-            }
-        });
+    private CompletableFuture<PreflightCheck.Result> checkForOther(CertificateSharing.CheckRequest request) {
+        return Worker.callOnce("acme-check", () -> check.fetch(request.challenge(), request.port()));
     }
 
     /** Closes, so that another load balancer takes over the orders. */

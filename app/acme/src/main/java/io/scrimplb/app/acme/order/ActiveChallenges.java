@@ -5,15 +5,18 @@ import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -21,6 +24,20 @@ import java.util.stream.Collectors;
  * which of them the proxy answers already, here and elsewhere. Not thread-safe.
  */
 final class ActiveChallenges {
+    /**
+     * All challenges of the orders of one load balancer. It replaces the previous listing.
+     *
+     * @param revision grows with each change
+     */
+    record Listing(long revision, List<SharedChallenge> challenges) {
+        /** More than the number of concurrent orders. */
+        private static final int MAX_CHALLENGES = 64;
+
+        Listing {
+            challenges = challenges.stream().limit(MAX_CHALLENGES).toList();
+        }
+    }
+
     private record Waiting(SharedChallenge challenge, long revision, CompletableFuture<Void> shown) {}
 
     private record Orphan(SharedChallenge challenge, Instant until) {}
@@ -28,13 +45,13 @@ final class ActiveChallenges {
     private final Clock clock;
     private final AcmeMembers members;
     private final Set<SharedChallenge> own = new LinkedHashSet<>();
-    private final Map<String, SharingMessage.Challenges> byMember = new TreeMap<>();
+    private final Map<String, Listing> byMember = new TreeMap<>();
 
     /** By host, the challenges of load balancers that have gone. The authority may still be about to look at them. */
     private final Map<String, Orphan> orphans = new TreeMap<>();
 
-    /** Revisions of other load balancers' challenges that are not confirmed to them yet. */
-    private final Map<String, Long> unconfirmed = new TreeMap<>();
+    /** For each load balancer that is waiting, a future that completes when the proxy serves all its challenges. */
+    private final Map<String, CompletableFuture<Void>> unconfirmed = new TreeMap<>();
 
     /** One for each challenge, because each call of {@link SharedChallenge#spec} may make another certificate. */
     private final Map<SharedChallenge, ChallengeSpec> specs = new HashMap<>();
@@ -67,28 +84,27 @@ final class ActiveChallenges {
     }
 
     /** The challenges of this load balancer, to be sent to the others. */
-    SharingMessage.Challenges own() {
-        return new SharingMessage.Challenges(revision, List.copyOf(own));
+    Listing own() {
+        return new Listing(revision, List.copyOf(own));
     }
 
-    /** Replaces the challenges of another load balancer. */
-    void received(String member, SharingMessage.Challenges challenges) {
-        SharingMessage.Challenges before = byMember.get(member);
-        if (before == null || before.revision() <= challenges.revision()) {
-            byMember.put(member, challenges);
-            unconfirmed.put(member, challenges.revision());
-        }
+    /** Replaces the challenges of another load balancer. The result completes when the proxy serves them. */
+    CompletableFuture<Void> received(String member, Listing challenges) {
+        byMember.merge(member, challenges, BinaryOperator.maxBy(Comparator.comparingLong(Listing::revision)));
+        CompletableFuture<Void> confirmation = unconfirmed.computeIfAbsent(member, id -> new CompletableFuture<>());
+        completeWaiting();
+        return confirmation;
     }
 
     void removeMembers(Collection<String> gone) {
         Instant until = clock.instant().plus(DomainValidation.LONGEST);
         for (String member : gone) {
-            SharingMessage.Challenges last = byMember.remove(member);
+            Listing last = byMember.remove(member);
             if (last != null) {
                 last.challenges().forEach(challenge -> orphans.put(challenge.host(), new Orphan(challenge, until)));
             }
+            Optional.ofNullable(unconfirmed.remove(member)).ifPresent(confirmation -> confirmation.cancel(false));
         }
-        unconfirmed.keySet().removeAll(gone);
     }
 
     /** All challenges, for the proxy. */
@@ -111,27 +127,12 @@ final class ActiveChallenges {
     /** The proxy answers these challenges now, and no others. */
     void shown(Collection<ChallengeSpec> now) {
         shown = new HashSet<>(now);
+        completeWaiting();
     }
 
     boolean isShown(SharedChallenge challenge) {
         ChallengeSpec spec = specs.get(challenge);
         return spec != null && shown.contains(spec);
-    }
-
-    /**
-     * Load balancers whose challenges are all answered here now, with the revision to confirm. Returns each revision
-     * once.
-     */
-    Map<String, Long> confirmations() {
-        Map<String, Long> confirmed = new TreeMap<>();
-        unconfirmed.forEach((member, asked) -> {
-            SharingMessage.Challenges challenges = byMember.get(member);
-            if (challenges != null && challenges.challenges().stream().allMatch(this::isShown)) {
-                confirmed.put(member, asked);
-            }
-        });
-        unconfirmed.keySet().removeAll(confirmed.keySet());
-        return confirmed;
     }
 
     /**
@@ -154,6 +155,11 @@ final class ActiveChallenges {
 
     /** Has to be called when a load balancer has left or may answer more challenges than before. */
     void completeWaiting() {
+        byMember.forEach((member, listing) -> {
+            if (unconfirmed.containsKey(member) && listing.challenges().stream().allMatch(this::isShown)) {
+                unconfirmed.remove(member).complete(null);
+            }
+        });
         for (Iterator<Waiting> it = waiting.iterator(); it.hasNext(); ) {
             Waiting one = it.next();
             boolean everywhere = isShown(one.challenge())

@@ -1,248 +1,233 @@
 package io.scrimplb.app.acme.order;
 
+import io.scrimplb.app.core.peers.Codec;
+import io.scrimplb.app.core.peers.PeerState;
 import io.scrimplb.app.core.peers.PeerView;
-import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Question;
+import io.scrimplb.app.core.peers.ReplicatedTable;
+import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.membership.Member;
+import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.seed.io.JsonBinding;
 import java.net.InetAddress;
 import java.security.GeneralSecurityException;
-import java.security.PublicKey;
-import java.util.HashMap;
+import java.time.Duration;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Exchanges certificates, the account, the ledger and challenges with the other load balancers. A load balancer that
- * joins sends all others a hello with what it has. Each answers with what is missing, some certificates at a time, until
- * nothing is left. Changes are sent at once. Hellos are repeated now and then, in case a message was lost. Only for
- * the event thread.
+ * Connects the automatic certificates of this load balancer with the others. Load balancers first exchange a {@link Hello}. Those
+ * that use the same CA then replicate the {@link CertificateTable}, and serve and check each other's challenges. Only for the event thread.
  */
 final class CertificateSharing {
+    /** @param key the sender's {@link SealedBox#publicKey()} */
+    record Hello(
+            String authority,
+            String key,
+            @JsonBinding.SkipInvalid Set<InetAddress> addresses) {
+        private static final int MAX_ADDRESSES = 32;
 
-    /** Fetches a challenge for another load balancer. May answer on any thread. */
-    interface Checker {
-        void check(SharingMessage.CheckRequest request, Consumer<PreflightCheck.Result> answer);
+        Hello {
+            addresses = addresses.stream().limit(MAX_ADDRESSES).collect(Collectors.toUnmodifiableSet());
+        }
     }
+
+    /** Asks the receiver to fetch a challenge through its public address, see {@link PreflightCheck}. */
+    record CheckRequest(int port, SharedChallenge.Http challenge) {
+        /** The receiver builds a URL from these values, so only a host name and a port number are accepted. */
+        CheckRequest {
+            if (!WantedCertificates.isIssuableName(challenge.host()) || port < 1 || port > 65_535) {
+                throw new IllegalArgumentException("not a host name with a port");
+            }
+        }
+    }
+
+    /** How long all load balancers have to start serving a challenge. */
+    static final Duration SHOW_TIMEOUT = Duration.ofSeconds(10);
+
+    /** How long another load balancer has to check a host. Its {@link PreflightCheck} has a shorter timeout. */
+    static final Duration CHECK_TIMEOUT = Duration.ofSeconds(12);
+
+    /** Maximum number of concurrent checks for other load balancers. Each check needs a thread. */
+    private static final int MAX_CHECKS = 8;
+
+    private static final Codec<Hello> HELLO_CODEC = Codec.of(
+            JsonBinding.STANDARD.with(
+                    InetAddress.class, String.class, InetAddress::getHostAddress, CertificateSharing::parseAddress),
+            Hello.class);
+
+    static final Question<Hello, Hello> HELLO = new Question<>("acme-hello", HELLO_CODEC, HELLO_CODEC);
+
+    /** The answer is empty. It is sent when the receiver's proxy serves the challenges. */
+    static final Question<ActiveChallenges.Listing, String> SHOW =
+            new Question<>("acme-challenges", Codec.of(ActiveChallenges.Listing.class), Codec.TEXT);
+
+    static final Question<CheckRequest, PreflightCheck.Result> CHECK = new Question<>(
+                    "acme-check", Codec.of(CheckRequest.class), Codec.of(PreflightCheck.Result.class))
+            .withMaxInProgress(MAX_CHECKS);
 
     private static final Logger LOG = LoggerFactory.getLogger(CertificateSharing.class);
 
-    /** Certificates in one answer: about 150 kB. Messages that wait for a member may take 2 MiB. */
-    private static final int ANSWER = 16;
-
     private final AcmeState state;
-    private final Topic<SharingMessage> topic;
-    private final SealedBox box = new SealedBox();
+    private final String authority;
+    private final Peers peers;
+    private final Worker worker;
     private final Supplier<Set<InetAddress>> ownAddresses;
+    private final Runnable onChange;
+    private final SealedBox box = new SealedBox();
+    private final CertificateTable table;
+    private final ReplicatedTable<CertificateTable.Entry> replicated;
+    private final Set<String> otherAuthority = new HashSet<>();
 
-    private final Checker checker;
-
-    /** Results of checks that other load balancers were asked for, by the id of the request. */
-    private final Map<Long, CompletableFuture<PreflightCheck.Result>> checks = new HashMap<>();
-
-    private final Set<String> otherAuthority = new LinkedHashSet<>();
-    private long lastCheck;
-
+    /** @param onChange runs when certificates, orders, challenges or the awaited load balancers may have changed */
     CertificateSharing(
-            AcmeState state, Topic<SharingMessage> topic, Supplier<Set<InetAddress>> ownAddresses, Checker checker) {
-
+            AcmeState state,
+            String authority,
+            Peers peers,
+            Roster roster,
+            Worker worker,
+            Supplier<Set<InetAddress>> ownAddresses,
+            Runnable onChange) {
         this.state = state;
-        this.topic = topic;
+        this.authority = authority;
+        this.peers = peers;
+        this.worker = worker;
         this.ownAddresses = ownAddresses;
+        this.onChange = onChange;
+        this.table = new CertificateTable(state, box, onChange);
+        this.replicated = new ReplicatedTable<>(CertificateTable.DEFINITION, table, peers, roster, worker);
+    }
 
-        this.checker = checker;
+    /** Accepts only an IP address, because a name would cause a DNS query. The sender's interface after a '%' is dropped. */
+    private static InetAddress parseAddress(String text) {
+        return IpLiteral.parse(text.replaceFirst("%.*", "")).orElseThrow();
+    }
+
+    /**
+     * Starts answering the other load balancers. May be called on any thread.
+     *
+     * @param checker fetches a challenge for another load balancer
+     */
+    void open(Function<CheckRequest, CompletableFuture<PreflightCheck.Result>> checker) {
+        peers.answer(HELLO, worker, this::answerHello);
+        peers.answerLater(SHOW, worker, this::answerChallenges);
+        peers.answerLater(
+                CHECK,
+                worker,
+                (from, request) -> table.isSharedWith(from.id()) ? checker.apply(request) : Peers.noAnswer());
+        replicated.onComparisonEnd(this::recordFetched);
+        replicated.open();
     }
 
     void view(PeerView view) {
         List<String> gone = state.members().view(view, state.now());
         state.challenges().removeMembers(gone);
         otherAuthority.removeAll(gone);
-        state.challenges().completeWaiting();
+        tick();
     }
 
     /** Sends the hellos that are due, and stops waiting for load balancers that do not take part. */
     void tick() {
-        state.members().dueForHello(state.now()).forEach(this::sendHello);
-        challengesShown();
-    }
-
-    /** Confirms to others that the proxy answers their challenges now, if it does. */
-    void challengesShown() {
-        state.challenges()
-                .confirmations()
-                .forEach((member, revision) -> topic.send(member, new SharingMessage.ChallengesShown(revision)));
+        for (String id : state.members().dueForHello(state.now())) {
+            peers.ask(
+                    HELLO,
+                    id,
+                    hello(),
+                    AcmeMembers.SYNC_TIMEOUT,
+                    worker,
+                    answer -> answer.ifPresent(hello -> register(id, hello)));
+        }
         state.challenges().completeWaiting();
     }
 
-    private void sendHello(String member) {
-        Set<String> have = state.certificates().known();
-        state.account().ifPresent(account -> have.add(account.shortName()));
-        have.addAll(state.ledger().lostAccounts());
-        boolean first = !state.members().isComplete(member);
-        topic.send(member, new SharingMessage.Hello(first, box.publicKey(), have, ownAddresses.get()));
+    private Hello hello() {
+        return new Hello(authority, box.publicKey(), ownAddresses.get());
     }
 
-    /**
-     * Handles a message.
-     *
-     * @return whether certificates, orders or challenges may have changed
-     */
-    boolean received(String from, SharingMessage message) {
-        if (message instanceof SharingMessage.OtherAuthority && otherAuthority.add(from)) {
-            LOG.warn(
-                    "load balancer {} gets its certificates from another authority, so it shares none with this one",
-                    from);
-        } else if (message instanceof SharingMessage.Hello hello) {
-            return answer(from, hello);
-        } else if (message instanceof SharingMessage.EndOfAnswer end) {
-            if (state.members().answered(from, end.more())) {
-                sendHello(from);
+    private Hello answerHello(Member from, Hello hello) {
+        register(from.id(), hello);
+        return hello();
+    }
+
+    private void register(String id, Hello hello) {
+        if (!hello.authority().equals(authority)) {
+            if (otherAuthority.add(id)) {
+                LOG.warn(
+                        "load balancer {} gets its certificates from another authority, so it shares none with this one",
+                        id);
             }
-            return true;
-        } else if (message instanceof SharingMessage.Certificate certificate) {
-            return received(from, certificate);
-        } else if (message instanceof SharingMessage.Account account) {
-            return received(account);
-        } else if (message instanceof SharingMessage.Ledger ledger) {
-            return state.merge(ledger.part());
-        } else if (message instanceof SharingMessage.Challenges challenges) {
-            state.challenges().received(from, challenges);
-            return true;
-        } else if (message instanceof SharingMessage.ChallengesShown shown) {
-            state.members().confirmed(from, shown.revision());
-            state.challenges().completeWaiting();
-        } else if (message instanceof SharingMessage.CheckRequest request) {
-            checker.check(request, result -> topic.send(from, new SharingMessage.CheckResult(request.id(), result)));
-        } else if (message instanceof SharingMessage.CheckResult checked) {
-            CompletableFuture<PreflightCheck.Result> answer = checks.remove(checked.id());
-            if (answer != null) {
-                answer.complete(checked.result());
-            }
-        }
-        return false;
-    }
-
-    private boolean answer(String from, SharingMessage.Hello hello) {
-        PublicKey key;
-        try {
-            key = SealedBox.publicKey(hello.key());
-        } catch (GeneralSecurityException e) {
-            LOG.warn("load balancer {} sent a key that cannot be used: {}", from, e.getMessage());
-            return false;
-        }
-        state.members().helloReceived(from, key, hello.addresses());
-        Set<String> have = hello.have();
-        state.account()
-                .filter(account -> !have.contains(account.shortName()))
-                .ifPresent(account -> topic.send(from, sealed(key, account)));
-        int left = ANSWER;
-        boolean more = false;
-        for (IssuedCertificate certificate : state.certificates().all()) {
-            if (have.contains(certificate.shortName())) {
-                continue;
-            }
-            if (left == 0) {
-                more = true;
-                break;
-            }
-            left--;
-            topic.send(from, sealed(key, certificate));
-        }
-        if (hello.first()) {
-            sendLedger(from);
-        }
-        topic.send(from, state.challenges().own());
-        topic.send(from, new SharingMessage.EndOfAnswer(more));
-        return true;
-    }
-
-    private void sendLedger(String member) {
-        List<String> hosts = List.copyOf(state.ledger().contents().hosts().keySet());
-        if (hosts.isEmpty()) {
-            topic.send(member, ledgerOf(hosts));
-        }
-        topic.sendSplit(List.of(member), hosts, this::ledgerOf);
-    }
-
-    /** The entries of some hosts, and what applies to all hosts. */
-    private SharingMessage ledgerOf(List<String> hosts) {
-        Map<String, HostRecord> part = new TreeMap<>();
-        hosts.forEach(host -> part.put(host, state.ledger().host(host)));
-        return new SharingMessage.Ledger(state.ledger().part(part));
-    }
-
-    private boolean received(String from, SharingMessage.Certificate message) {
-        String host = message.host();
-        if (!WantedCertificates.isIssuable(host)) {
-            return false;
+            return;
         }
         try {
-            IssuedCertificate certificate = IssuedCertificate.read(host, box.open(host, message.sealed()));
-            boolean added = state.add(certificate);
-            if (added) {
-                state.members().useful(from);
-                LOG.info(
-                        "received the certificate of {} from another load balancer, valid until {}",
-                        host,
-                        certificate.notAfter());
-            }
-            return added;
+            state.members().helloReceived(id, SealedBox.publicKey(hello.key()), hello.addresses());
+            sendChallenges(id);
         } catch (GeneralSecurityException e) {
-            LOG.warn("the certificate of {} from load balancer {} is not used: {}", host, from, e.getMessage());
-            return false;
+            LOG.warn("load balancer {} sent a key that cannot be used: {}", id, e.getMessage());
         }
     }
 
-    private boolean received(SharingMessage.Account message) {
-        try {
-            return state.add(AcmeAccount.read(box.open(SharingMessage.Account.CONTEXT, message.sealed())));
-        } catch (GeneralSecurityException e) {
-            LOG.warn("an account from another load balancer is not used: {}", e.getMessage());
-            return false;
-        }
+    private void recordFetched() {
+        peers.otherIds().stream()
+                .filter(id -> replicated.stateOf(id) == PeerState.FETCHED)
+                .forEach(state.members()::markFetched);
+        onChange.run();
     }
 
-    /** Sends a new certificate to all. */
     void send(IssuedCertificate certificate) {
-        state.members().participants().forEach((member, key) -> topic.send(member, sealed(key, certificate)));
+        replicated.push(List.of(CertificateTable.entry(certificate)));
     }
 
-    /** Sends a new account to all. */
     void send(AcmeAccount account) {
-        state.members().participants().forEach((member, key) -> topic.send(member, sealed(key, account)));
+        replicated.push(List.of(CertificateTable.entry(account)));
     }
 
-    /** Sends the ledger entry of a host to all. */
     void sendLedgerOf(String host) {
-        sendToAll(ledgerOf(List.of(host)));
+        replicated.push(List.of(table.ledgerEntry(), table.hostEntry(host)));
     }
 
-    /** Sends to all the accounts that the authority no longer knows. */
     void sendLostAccounts() {
-        sendToAll(ledgerOf(List.of()));
+        replicated.push(List.of(table.ledgerEntry()));
     }
 
-    /** Sends the challenges of this load balancer to all. */
     void sendChallenges() {
-        sendToAll(state.challenges().own());
+        state.members().participants().keySet().forEach(this::sendChallenges);
     }
 
-    /**
-     * Asks another load balancer to fetch a challenge.
-     *
-     * @param answer completed with the result; a caller that no longer waits cancels it
-     */
-    void requestCheck(
-            String member, int port, SharedChallenge.Http challenge, CompletableFuture<PreflightCheck.Result> answer) {
-        checks.values().removeIf(CompletableFuture::isDone);
-        checks.put(++lastCheck, answer);
-        topic.send(member, new SharingMessage.CheckRequest(lastCheck, port, challenge));
+    private void sendChallenges(String id) {
+        ActiveChallenges.Listing own = state.challenges().own();
+        peers.ask(SHOW, id, own, SHOW_TIMEOUT, worker, answer -> {
+            if (answer.isPresent()) {
+                state.members().confirmed(id, own.revision());
+                state.challenges().completeWaiting();
+            }
+        });
+    }
+
+    private CompletableFuture<String> answerChallenges(Member from, ActiveChallenges.Listing challenges) {
+        if (!table.isSharedWith(from.id())) {
+            return Peers.noAnswer();
+        }
+        CompletableFuture<?> shown = state.challenges().received(from.id(), challenges);
+        onChange.run();
+        return shown.thenApply(done -> "");
+    }
+
+    /** Asks another load balancer to fetch a challenge. The result is empty if it does not answer. May be called on any thread. */
+    CompletableFuture<Optional<PreflightCheck.Result>> requestCheck(String id, CheckRequest request) {
+        return peers.ask(CHECK, List.of(id), request, CHECK_TIMEOUT, worker)
+                .thenApply(answers -> Optional.ofNullable(answers.get(id))
+                        .map(result ->
+                                new PreflightCheck.Result(result.outcome(), OrderFailure.printable(result.detail()))));
     }
 
     /** Addresses of all load balancers that take part, this one included. */
@@ -250,18 +235,5 @@ final class CertificateSharing {
         Set<InetAddress> all = new HashSet<>(ownAddresses.get());
         all.addAll(state.members().addresses());
         return all;
-    }
-
-    private void sendToAll(SharingMessage message) {
-        topic.send(state.members().participants().keySet(), message);
-    }
-
-    private static SharingMessage sealed(PublicKey key, IssuedCertificate certificate) {
-        return new SharingMessage.Certificate(
-                certificate.host(), SealedBox.seal(key, certificate.host(), certificate.pem()));
-    }
-
-    private static SharingMessage sealed(PublicKey key, AcmeAccount account) {
-        return new SharingMessage.Account(SealedBox.seal(key, SharingMessage.Account.CONTEXT, account.json()));
     }
 }

@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -42,18 +41,9 @@ final class CertificateStore {
     /** Those of all wanted hosts, and as many of hosts that are not wanted at the moment. */
     static final int MAX_CERTIFICATES = 2 * WantedCertificates.MAX_HOSTS;
 
-    /** When there are more, the oldest is forgotten. Another load balancer then offers it once more. */
-    static final int MAX_REJECTED = 500;
-
     private final StateDirectory directory;
     private final int most;
     private final SortedMap<String, IssuedCertificate> certificates = new TreeMap<>();
-
-    /**
-     * Short names of certificates that were worse than another one, so that they are not offered again. The latest is
-     * last.
-     */
-    private final Set<String> rejected = new LinkedHashSet<>();
 
     /** Hosts whose certificate is not on disk, with the reason. */
     private final Map<String, String> unsaved = new HashMap<>();
@@ -112,14 +102,6 @@ final class CertificateStore {
         return valid;
     }
 
-    /** Short names of the certificates that other load balancers need not send: those that are here come first. */
-    Set<String> known() {
-        Set<String> known = new LinkedHashSet<>();
-        certificates.values().forEach(certificate -> known.add(certificate.shortName()));
-        known.addAll(rejected);
-        return known;
-    }
-
     /**
      * Keeps a certificate if it is better than the present one for its host.
      *
@@ -135,14 +117,12 @@ final class CertificateStore {
                 ? certificates.size() < most || makeRoom(candidate, wanted)
                 : IssuedCertificate.BETTER.compare(candidate, present) > 0;
         if (!better) {
-            reject(candidate);
+
             return false;
         }
-        rejected.remove(candidate.shortName());
+
         certificates.put(candidate.host(), candidate);
-        if (present != null) {
-            reject(present);
-        }
+
         save(candidate);
         return true;
     }
@@ -156,17 +136,8 @@ final class CertificateStore {
             return false;
         }
         delete(first.get());
-        reject(first.get());
-        return true;
-    }
 
-    private void reject(IssuedCertificate worse) {
-        rejected.add(worse.shortName());
-        if (rejected.size() > MAX_REJECTED) {
-            Iterator<String> eldest = rejected.iterator();
-            eldest.next();
-            eldest.remove();
-        }
+        return true;
     }
 
     /** Deletes certificates of unwanted hosts that expired some time ago. */

@@ -64,9 +64,22 @@ record HostRecord(
         return counted.isAfter(notBefore) ? counted : notBefore;
     }
 
+    /** A change must outrank this record even if a faster clock wrote it, or the next comparison with a peer would undo the change. */
+    private Instant nextUpdate(Instant now) {
+        return now.isAfter(updated) || updated.isAfter(now.plus(OrderLedger.FUTURE)) ? now : updated.plusMillis(1);
+    }
+
     HostRecord ordered(String orderUrl, Instant now) {
         return new HostRecord(
-                now, failures, streak, refusals, notBefore, limitedUntil, reason, Optional.of(orderUrl), window);
+                nextUpdate(now),
+                failures,
+                streak,
+                refusals,
+                notBefore,
+                limitedUntil,
+                reason,
+                Optional.of(orderUrl),
+                window);
     }
 
     HostRecord failed(OrderFailure failure, Instant nextTry, Instant now) {
@@ -76,7 +89,7 @@ record HostRecord(
             counted.add(now);
         }
         return new HostRecord(
-                now,
+                nextUpdate(now),
                 counted,
                 streak + 1,
                 refused ? refusals + 1 : refusals,
@@ -92,7 +105,7 @@ record HostRecord(
     /** The failures of the last hour are kept, because the authority still counts them. */
     HostRecord succeeded(Instant restUntil, Instant now) {
         return new HostRecord(
-                now, counted(now), 0, 0, restUntil, Instant.EPOCH, "", Optional.empty(), Optional.empty());
+                nextUpdate(now), counted(now), 0, 0, restUntil, Instant.EPOCH, "", Optional.empty(), Optional.empty());
     }
 
     private List<Instant> counted(Instant now) {
@@ -101,7 +114,15 @@ record HostRecord(
 
     HostRecord suggested(RenewalSchedule.Window suggestion, Instant now) {
         return new HostRecord(
-                now, failures, streak, refusals, notBefore, limitedUntil, reason, order, Optional.of(suggestion));
+                nextUpdate(now),
+                failures,
+                streak,
+                refusals,
+                notBefore,
+                limitedUntil,
+                reason,
+                order,
+                Optional.of(suggestion));
     }
 
     /**
@@ -113,7 +134,7 @@ record HostRecord(
         Instant earliest = updated.plus(rest).isAfter(now) ? updated.plus(rest) : now;
         Instant shorter = earliest.isBefore(notBefore) ? earliest : notBefore;
         return new HostRecord(
-                now,
+                nextUpdate(now),
                 failures,
                 streak,
                 refusals,

@@ -4,7 +4,6 @@ import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.membership.Claims;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -22,11 +21,6 @@ import org.shredzone.acme4j.exception.AcmeException;
  * Thread-safe.
  */
 final class OrderContext {
-    /** Time for all load balancers to answer a challenge. */
-    private static final Duration SHOW_TIMEOUT = Duration.ofSeconds(10);
-
-    /** Time for another load balancer to check a host. It limits itself to less, see {@link PreflightCheck}. */
-    private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(12);
 
     private final AcmeSettings settings;
     private final AcmeClient authority;
@@ -124,11 +118,11 @@ final class OrderContext {
                 return added;
             });
             try {
-                everywhere.get(SHOW_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+                everywhere.get(CertificateSharing.SHOW_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             } catch (TimeoutException | ExecutionException e) {
                 String who = workers.call(() -> state.challenges().missing(challenge, revision));
-                throw OrderFailure.local(
-                        who + " did not answer the challenge within " + SHOW_TIMEOUT.toSeconds() + " s");
+                throw OrderFailure.local(who + " did not answer the challenge within "
+                        + CertificateSharing.SHOW_TIMEOUT.toSeconds() + " s");
             }
         } finally {
             everywhere.cancel(false);
@@ -157,21 +151,19 @@ final class OrderContext {
     /** Fetches a challenge through its public address; from another load balancer if there is one. */
     PreflightCheck.Result fetch(SharedChallenge.Http challenge) throws InterruptedException {
         int port = settings.httpPort();
-        CompletableFuture<PreflightCheck.Result> answer = new CompletableFuture<>();
+        List<String> others =
+                workers.call(() -> List.copyOf(state.members().participants().keySet()));
+        if (others.isEmpty()) {
+            return check.fetch(challenge, port);
+        }
+        String other = others.get(ThreadLocalRandom.current().nextInt(others.size()));
+        var unchecked = new PreflightCheck.Result(PreflightCheck.Outcome.UNKNOWN, "no load balancer checked it");
         try {
-            boolean alone = workers.call(() -> {
-                List<String> others = List.copyOf(state.members().participants().keySet());
-                if (!others.isEmpty()) {
-                    String other = others.get(ThreadLocalRandom.current().nextInt(others.size()));
-                    sharing.requestCheck(other, port, challenge, answer);
-                }
-                return others.isEmpty();
-            });
-            return alone ? check.fetch(challenge, port) : answer.get(CHECK_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            return sharing.requestCheck(other, new CertificateSharing.CheckRequest(port, challenge))
+                    .get(CertificateSharing.CHECK_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                    .orElse(unchecked);
         } catch (TimeoutException | ExecutionException e) {
-            return new PreflightCheck.Result(PreflightCheck.Outcome.UNKNOWN, "no load balancer checked it");
-        } finally {
-            answer.cancel(false);
+            return unchecked;
         }
     }
 }

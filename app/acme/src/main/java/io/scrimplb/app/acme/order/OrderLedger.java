@@ -58,7 +58,7 @@ final class OrderLedger {
     private static final double JITTER = 0.25;
 
     /** A time further in the future comes from a wrong clock. */
-    private static final Duration FUTURE = Duration.ofDays(8);
+    static final Duration FUTURE = Duration.ofDays(8);
 
     /** A host that is no longer wanted is forgotten after this time. */
     private static final Duration REMEMBERED = Duration.ofDays(30);
@@ -188,10 +188,6 @@ final class OrderLedger {
 
     boolean isLost(AcmeAccount account) {
         return all.lostAccounts().contains(account.shortName());
-    }
-
-    Set<String> lostAccounts() {
-        return Set.copyOf(all.lostAccounts());
     }
 
     /** The earliest time of the next order for a host; {@code now} or earlier if it may be ordered for at once. */

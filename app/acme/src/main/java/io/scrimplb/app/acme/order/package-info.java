@@ -9,7 +9,7 @@
  *   <li>{@link CertificateOrders} starts the orders, on the oldest load balancer only. {@link AcmeOrder} is one of
  *       them. All load balancers answer its challenges ({@link ActiveChallenges}); for DNS-01, a {@link DnsSolver}
  *       creates the record.
- *   <li>{@link CertificateSharing} sends certificates, the account and the ledger to the other load balancers.
+ *   <li>{@link CertificateSharing} replicates the {@link CertificateTable}, which holds certificates, the account and the ledger.
  *   <li>{@link CertificateStore} keeps certificates in memory and on disk, {@link AcmeState} everything else.
  *   <li>{@link CertificatePublisher} hands the certificates to the proxy.
  * </ul>

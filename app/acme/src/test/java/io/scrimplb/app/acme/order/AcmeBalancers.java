@@ -6,6 +6,7 @@ import io.scrimplb.app.core.certificates.TlsMaterial;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Rosters;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.ChallengeSpec;
@@ -50,7 +51,8 @@ final class AcmeBalancers implements AutoCloseable {
 
         private LoadBalancer(String id, AcmeSettings settings, InstantSource clock) {
             this.id = id;
-            this.service = new AcmeService(settings, registry, meters, peers, clock.withZone(ZoneOffset.UTC));
+            this.service = new AcmeService(
+                    settings, registry, meters, peers, Rosters.of(peers), clock.withZone(ZoneOffset.UTC));
             service.open(new FeatureContext());
             service.start();
             // The proxy does the same.

@@ -100,35 +100,25 @@ class AcmeMembersTest {
     }
 
     @Test
-    void greetingsAreFrequentUntilEverythingIsSentAndRareAfterwards() {
+    void aHelloIsRepeatedEveryMinute() {
         AcmeMembers members = new AcmeMembers();
         view(members, List.of("a", "self"), "self", NOW);
 
         assertThat(members.dueForHello(NOW)).containsExactly("a");
-        assertThat(members.dueForHello(NOW.plusMillis(100))).isEmpty();
-        assertThat(members.dueForHello(NOW.plusMillis(600))).containsExactly("a");
-        assertThat(members.answered("a", true)).as("nothing of it was of use").isFalse();
-        members.useful("a");
-        assertThat(members.answered("a", true)).isTrue();
-        assertThat(members.awaited(NOW)).containsExactly("a");
-        assertThat(members.answered("a", false)).isFalse();
-        assertThat(members.awaited(NOW)).isEmpty();
         assertThat(members.dueForHello(NOW.plusSeconds(30))).isEmpty();
         assertThat(members.dueForHello(NOW.plusSeconds(61))).containsExactly("a");
     }
 
     @Test
-    void aParticipantIsAwaitedAndGreetedForLonger() {
+    void aParticipantIsAwaitedForLonger() {
         AcmeMembers members = new AcmeMembers();
         view(members, List.of("slow", "self"), "self", NOW);
         members.helloReceived("slow", EcKeysOnce.PUBLIC, Set.of());
-        members.dueForHello(LATER);
 
         assertThat(members.awaited(LATER)).containsExactly("slow");
-        assertThat(members.dueForHello(LATER.plusSeconds(2))).containsExactly("slow");
+
         Instant end = NOW.plus(AcmeMembers.SYNC_TIMEOUT);
         assertThat(members.awaited(end)).isEmpty();
-        assertThat(members.dueForHello(end)).isEmpty();
     }
 
     @Test
@@ -136,11 +126,11 @@ class AcmeMembersTest {
         AcmeMembers members = new AcmeMembers();
         view(members, List.of("a", "self", "new"), "self", NOW);
         view(members, List.of("self", "new"), "self", NOW);
-        members.answered("new", false);
+        members.markFetched("new");
 
         assertThat(members.missesOne()).isTrue();
         view(members, List.of("self", "new", "a"), "self", LATER);
-        members.answered("a", false);
+        members.markFetched("a");
         view(members, List.of("self"), "self", LATER);
         assertThat(members.missesOne()).isFalse();
     }
@@ -159,7 +149,7 @@ class AcmeMembersTest {
         AcmeMembers members = new AcmeMembers();
         view(members, List.of("a", "self"), "self", NOW);
         members.helloReceived("a", EcKeysOnce.PUBLIC, Set.of());
-        members.answered("a", false);
+        members.markFetched("a");
 
         assertThat(view(members, List.of("self"), "self", NOW)).containsExactly("a");
         view(members, List.of("self", "a"), "self", LATER);

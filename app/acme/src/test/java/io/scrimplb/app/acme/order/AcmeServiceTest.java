@@ -7,6 +7,7 @@ import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Rosters;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
@@ -49,7 +50,8 @@ class AcmeServiceTest {
                 80,
                 directory);
         Clock clock = Clock.systemUTC();
-        service = new AcmeService(settings, new CertificateRegistry(clock), new Metrics(), peers, clock);
+        service = new AcmeService(
+                settings, new CertificateRegistry(clock), new Metrics(), peers, Rosters.of(peers), clock);
         service.open(new FeatureContext());
         service.start();
     }

@@ -7,6 +7,7 @@ import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Rosters;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.StateDirectory;
@@ -96,7 +97,7 @@ class CertificateOrdersTest {
         state.wanted(new WantedCertificates(new TreeSet<>(List.of(hosts)), new TreeMap<>()));
         Peers peers = new Peers();
         CertificateSharing sharing = new CertificateSharing(
-                state, peers.topic(AcmeService.TOPIC, SharingCodec.of("authority")), Set::of, (probe, answer) -> {});
+                state, "authority", peers, Rosters.of(peers), workers.events(), Set::of, () -> {});
         new SimulatedNetwork().join("a", peers).watch(Runnable::run, sharing::view);
         CertificatePublisher publisher =
                 new CertificatePublisher(new CertificateRegistry(source.withZone(ZoneOffset.UTC)), state, settings);

@@ -3,14 +3,10 @@ package io.scrimplb.app.acme.order;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.testing.Part;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -90,8 +86,6 @@ class CertificateStoreTest {
             }
             IssuedCertificate expected = IssuedCertificate.BETTER.compare(late, equal) > 0 ? late : equal;
             assertThat(store.certificate("shop.example.com")).contains(expected);
-            // The others are not requested again.
-            assertThat(store.known()).contains(early.shortName(), late.shortName(), equal.shortName());
         }
     }
 
@@ -118,7 +112,7 @@ class CertificateStoreTest {
 
         IssuedCertificate early = authority.issue("early.example.com", NOW, NOW.plusSeconds(50));
         assertThat(store.add(early, wanted)).isFalse();
-        assertThat(store.known()).as("not offered again").contains(early.shortName());
+
         assertThat(store.add(authority.issue("own.example.com", NOW, NOW.plusSeconds(50)), wanted))
                 .isTrue();
 
@@ -126,22 +120,5 @@ class CertificateStoreTest {
                 .extracting(IssuedCertificate::host)
                 .containsExactly("h1.example.com", "h3.example.com", "own.example.com");
         assertThat(directory.resolve("h2.example.com.pem")).doesNotExist();
-    }
-
-    @Test
-    @Tag(Part.SCENARIOS)
-    void theOldestRejectedCertificatesAreForgotten() {
-        CertificateStore store = new CertificateStore(new StateDirectory(directory));
-        IssuedCertificate here = authority.issue("shop.example.com", NOW, NOW.plusSeconds(60));
-        store.add(here, Set.of());
-        List<String> losers = new ArrayList<>();
-        for (int i = 1; i <= CertificateStore.MAX_REJECTED + 1; i++) {
-            IssuedCertificate older = authority.issue("shop.example.com", NOW.minusSeconds(i), NOW.plusSeconds(60));
-            losers.add(older.shortName());
-            store.add(older, Set.of());
-        }
-
-        assertThat(store.known()).first().isEqualTo(here.shortName());
-        assertThat(store.known()).hasSize(1 + CertificateStore.MAX_REJECTED).doesNotContain(losers.get(0));
     }
 }

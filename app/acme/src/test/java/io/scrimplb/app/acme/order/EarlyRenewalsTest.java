@@ -6,6 +6,7 @@ import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.acme.order.RenewalReply.Outcome;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Rosters;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import java.net.URI;
@@ -53,7 +54,7 @@ class EarlyRenewalsTest {
         state.wanted(new WantedCertificates(new TreeSet<>(List.of(HOST)), new TreeMap<>()));
         Peers peers = new Peers();
         CertificateSharing sharing = new CertificateSharing(
-                state, peers.topic(AcmeService.TOPIC, SharingCodec.of("authority")), Set::of, (probe, answer) -> {});
+                state, "authority", peers, Rosters.of(peers), workers.events(), Set::of, () -> {});
         CertificatePublisher publisher =
                 new CertificatePublisher(new CertificateRegistry(source.withZone(ZoneOffset.UTC)), state, settings);
         renewals = new EarlyRenewals(

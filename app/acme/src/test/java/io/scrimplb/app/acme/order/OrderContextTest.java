@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Rosters;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.StateDirectory;
@@ -37,10 +38,7 @@ class OrderContextTest {
         AcmeState state = new AcmeState(new StateDirectory(directory), Clock.systemUTC());
         Peers peers = new Peers();
         CertificateSharing sharing = new CertificateSharing(
-                state,
-                peers.topic(AcmeService.TOPIC, SharingCodec.of("authority")),
-                () -> Set.of(own),
-                (probe, answer) -> {});
+                state, "authority", peers, Rosters.of(peers), workers.events(), () -> Set.of(own), () -> {});
         SimulatedNetwork network = new SimulatedNetwork();
         network.join("a", peers).watch(Runnable::run, sharing::view);
         network.join("b", new Peers());

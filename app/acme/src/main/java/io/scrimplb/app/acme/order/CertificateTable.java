@@ -1,0 +1,171 @@
+package io.scrimplb.app.acme.order;
+
+import io.scrimplb.app.core.peers.Codec;
+import io.scrimplb.app.core.peers.TableDefinition;
+import io.scrimplb.app.core.peers.TableStorage;
+import io.scrimplb.membership.Member;
+import io.scrimplb.seed.io.JsonBindingException;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.PublicKey;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Presents the certificates, the account and the order ledger as the storage of a replicated table. Private keys leave this class
+ * only in a {@link SealedBox} for one receiver. Only for the event thread.
+ */
+final class CertificateTable implements TableStorage<CertificateTable.Entry> {
+    /**
+     * Entries are fetched in this order. The lost accounts must be known before an account is compared, and a certificate must arrive
+     * before the record which says that its host needs no order.
+     */
+    enum Kind {
+        /** The part of the ledger that applies to all hosts. */
+        LEDGER,
+        ACCOUNT,
+        CERTIFICATE,
+        HOST_RECORD
+    }
+
+    /**
+     * @param host empty for the ledger and the account
+     * @param text the content. It is empty until the entry is {@linkplain #export exported}, which keeps comparisons cheap
+     */
+    record Entry(Kind kind, String host, long version, String text) {
+        String key() {
+            return kind.ordinal() + host;
+        }
+    }
+
+    static final TableDefinition<Entry> DEFINITION = TableDefinition.of(
+                    "acme", Codec.of(Entry.class).lines(), Entry::key, Entry::version)
+            .withFetch(TableDefinition.Fetch.NEW_DIFFERENCES)
+            .withInterval(Duration.ofMinutes(1))
+            .withTimeout(AcmeMembers.SYNC_TIMEOUT);
+
+    private static final Logger LOG = LoggerFactory.getLogger(CertificateTable.class);
+    private static final Codec<OrderLedger.Part> LEDGER =
+            Codec.json(OrderLedger.Part::toJson, OrderLedger.Part::fromJson);
+    private static final String ACCOUNT_CONTEXT = "account";
+
+    private final AcmeState state;
+    private final SealedBox box;
+    private final Runnable onChange;
+
+    CertificateTable(AcmeState state, SealedBox box, Runnable onChange) {
+        this.state = state;
+        this.box = box;
+        this.onChange = onChange;
+    }
+
+    static Entry entry(IssuedCertificate certificate) {
+        return new Entry(Kind.CERTIFICATE, certificate.host(), TableDefinition.hash(certificate.shortName()), "");
+    }
+
+    static Entry entry(AcmeAccount account) {
+        return new Entry(Kind.ACCOUNT, "", TableDefinition.hash(account.shortName()), "");
+    }
+
+    Entry hostEntry(String host) {
+        HostRecord record = state.ledger().host(host);
+        return new Entry(
+                Kind.HOST_RECORD,
+                host,
+                record.updated().toEpochMilli() + record.failures().hashCode(),
+                "");
+    }
+
+    Entry ledgerEntry() {
+        return new Entry(Kind.LEDGER, "", TableDefinition.hash(ledgerText()), "");
+    }
+
+    private String ledgerText() {
+        return LEDGER.encoder().apply(state.ledger().part(Map.of()));
+    }
+
+    @Override
+    public CompletableFuture<List<Shard<Entry>>> read() {
+        List<Entry> entries = new ArrayList<>(List.of(ledgerEntry()));
+        state.account().ifPresent(account -> entries.add(entry(account)));
+        state.certificates().all().forEach(certificate -> entries.add(entry(certificate)));
+        state.ledger().contents().hosts().keySet().forEach(host -> entries.add(hostEntry(host)));
+        return CompletableFuture.completedFuture(DEFINITION.snapshot(entries));
+    }
+
+    @Override
+    public boolean isSharedWith(String peer) {
+        return state.members().participants().containsKey(peer);
+    }
+
+    @Override
+    public Entry export(String peer, Entry entry) {
+        PublicKey key = Objects.requireNonNull(state.members().participants().get(peer));
+        String host = entry.host();
+        String text = switch (entry.kind()) {
+            case LEDGER -> ledgerText();
+            case ACCOUNT ->
+                SealedBox.seal(
+                        key, ACCOUNT_CONTEXT, state.account().orElseThrow().json());
+            case CERTIFICATE ->
+                SealedBox.seal(
+                        key,
+                        host,
+                        state.certificates().certificate(host).orElseThrow().pem());
+            case HOST_RECORD ->
+                LEDGER.encoder()
+                        .apply(new OrderLedger.Part(
+                                OrderLedger.AllHosts.NONE,
+                                List.of(),
+                                Map.of(host, state.ledger().host(host))));
+        };
+        return new Entry(entry.kind(), host, entry.version(), text);
+    }
+
+    @Override
+    public CompletableFuture<?> merge(Optional<Member> sender, List<Entry> entries) {
+        boolean changed = false;
+        for (Entry entry : entries) {
+            changed |= merge(sender.orElseThrow(), entry);
+        }
+        if (changed) {
+            onChange.run();
+        }
+        return CompletableFuture.completedFuture(true);
+    }
+
+    private boolean merge(Member sender, Entry entry) {
+        try {
+            return switch (entry.kind()) {
+                case LEDGER, HOST_RECORD -> state.merge(LEDGER.decoder().decode(entry.text()));
+                case ACCOUNT -> state.add(AcmeAccount.read(box.open(ACCOUNT_CONTEXT, entry.text())));
+                case CERTIFICATE -> WantedCertificates.isIssuable(entry.host()) && addCertificate(entry);
+            };
+        } catch (GeneralSecurityException e) {
+            String subject = entry.kind() == Kind.ACCOUNT ? "the account" : "the certificate of " + entry.host();
+            LOG.warn("{} from load balancer {} is not used: {}", subject, sender.name(), e.getMessage());
+        } catch (IOException | JsonBindingException e) {
+            LOG.warn("load balancer {} sent an invalid record of certificate orders", sender.name());
+        }
+        return false;
+    }
+
+    private boolean addCertificate(Entry entry) throws GeneralSecurityException {
+        IssuedCertificate certificate = IssuedCertificate.read(entry.host(), box.open(entry.host(), entry.text()));
+        boolean added = state.add(certificate);
+        if (added) {
+            LOG.info(
+                    "received the certificate of {} from another load balancer, valid until {}",
+                    entry.host(),
+                    certificate.notAfter());
+        }
+        return added;
+    }
+}
