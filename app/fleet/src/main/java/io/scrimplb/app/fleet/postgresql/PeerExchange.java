@@ -1,11 +1,13 @@
 package io.scrimplb.app.fleet.postgresql;
 
-import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.core.peers.Codec;
+import io.scrimplb.app.core.peers.MemberReports;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Question;
 import io.scrimplb.app.core.peers.Topic;
-import io.scrimplb.app.fleet.postgresql.MirrorMessage.Lost;
-import io.scrimplb.app.fleet.postgresql.MirrorMessage.Page;
-import io.scrimplb.app.fleet.postgresql.MirrorMessage.PageRequest;
-import io.scrimplb.app.fleet.postgresql.MirrorMessage.Progress;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.membership.Member;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -14,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * database. If that does not help soon, it asks the other one for the documents, page by page. One that cannot use the database
  * is notified if the database has lost its latest change, and then asks for everything.
  *
- * <p>Has no thread and no clock; times are milliseconds of a clock that only goes forward. Not thread-safe.
+ * <p>The positions are {@link MemberReports}. The documents are not merged like the entries of a replicated table, because a mirror is adopted
+ * as a whole and goes back to an older state after a failover. Times are {@link Worker#millis}. Only for the worker.
  */
 final class PeerExchange {
     /** How long the database has before another load balancer is asked. */
@@ -39,6 +41,18 @@ final class PeerExchange {
     static final int PAGE_CHARS = 60_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerExchange.class);
+
+    /** The latest change that is in force at a load balancer, and whether it can use the database. */
+    record Progress(Mirror.Position position, boolean connected) {}
+
+    /** Requests the documents that have changed after a serial. */
+    record PageRequest(long after) {}
+
+    /** The position and the digest describe the sender's whole mirror. */
+    record Page(Mirror.Position position, long digest, List<Mirror.Entry> entries, boolean more) {}
+
+    static final Question<PageRequest, Page> PAGE =
+            new Question<>("mirror-documents", Codec.of(PageRequest.class), Codec.of(MirrorJson.BINDING, Page.class));
 
     /** The store for which this works. No method blocks. */
     interface Store {
@@ -79,7 +93,6 @@ final class PeerExchange {
         private final Mirror.Position lost;
 
         private long after;
-        private long askedAt;
 
         private Transfer(String from, Mirror base, Mirror.Position lost) {
             this.lost = lost;
@@ -91,26 +104,36 @@ final class PeerExchange {
     }
 
     private final Store store;
-    private final Topic<MirrorMessage> topic;
+    private final Peers cluster;
+    private final Worker worker;
+    private final Runnable onChange;
+    private final MemberReports<Progress> positions;
+
+    /** Tells a load balancer that the database no longer has its latest change. */
+    private final Topic<Mirror.Position> losses;
+
     private final Map<String, Peer> peers = new HashMap<>();
     /** Those without the database whose position is not the own one, until the database has been read. */
     private final Set<String> unverified = new HashSet<>();
 
-    private List<String> others = List.of();
-    private @Nullable Transfer transfer;
-    private @Nullable Progress sent;
-    private long sentAt;
+    private boolean transferring;
     private boolean sentConnected;
 
-    PeerExchange(Store store, Topic<MirrorMessage> topic) {
-        this.topic = topic;
+    /** @param onChange runs after a position or a page has arrived */
+    PeerExchange(Store store, Peers cluster, Worker worker, Runnable onChange) {
         this.store = store;
+        this.cluster = cluster;
+        this.worker = worker;
+        this.onChange = onChange;
+        this.positions = new MemberReports<>(
+                "mirror", Codec.of(Progress.class), Duration.ofMillis(REPEAT_MILLIS), cluster, worker, this::receive);
+        this.losses = cluster.topic("mirror-lost", Codec.of(Mirror.Position.class));
     }
 
-    void view(PeerView view) {
-        others = view.otherIds();
-        peers.keySet().retainAll(others);
-        sent = null;
+    void open() {
+        cluster.answer(PAGE, worker, (from, request) -> pageAfter(request.after()));
+        losses.subscribe(worker, this::replaceLost);
+        positions.open();
     }
 
     /** The serial that each other load balancer has in force, by id. Without those that have said nothing. */
@@ -131,21 +154,12 @@ final class PeerExchange {
      * @param inForce the latest change that is in force here
      * @param connected whether this load balancer can use the database
      */
-    void tick(Mirror.Position inForce, boolean connected, long now) {
-        Progress position = new Progress(inForce, connected);
-        if (!position.equals(sent) || now - sentAt >= REPEAT_MILLIS) {
-            sent = position;
-            sentAt = now;
-            sentConnected = connected;
-            topic.send(others, position);
-        }
-        if (transfer != null && now - transfer.askedAt >= PAGE_MILLIS) {
-            // Another one gets its turn, until this one sends its position again.
-            peers.remove(transfer.from);
-            transfer = null;
-        }
-        if (transfer == null) {
-            source(now).ifPresent(id -> ask(new Transfer(id, store.mirror(), Mirror.Position.START), now));
+    void tick(Mirror.Position inForce, boolean connected) {
+        peers.keySet().retainAll(cluster.otherIds());
+        sentConnected = connected;
+        positions.publish(new Progress(inForce, connected));
+        if (!transferring) {
+            source(worker.millis()).ifPresent(id -> ask(new Transfer(id, store.mirror(), Mirror.Position.START)));
         }
         unverified.removeIf(this::settle);
     }
@@ -165,7 +179,7 @@ final class PeerExchange {
             return false;
         }
         if (lacks(peer.position())) {
-            topic.send(id, new Lost(peer.position()));
+            losses.send(id, peer.position());
         }
         return true;
     }
@@ -186,26 +200,22 @@ final class PeerExchange {
                 .map(Map.Entry::getKey);
     }
 
-    private void ask(Transfer next, long now) {
-        transfer = next;
-        next.askedAt = now;
-        topic.send(next.from, new PageRequest(next.after));
+    private void ask(Transfer transfer) {
+        transferring = true;
+        cluster.ask(
+                PAGE, transfer.from, new PageRequest(transfer.after), Duration.ofMillis(PAGE_MILLIS), worker, page -> {
+                    transferring = false;
+                    if (page.isEmpty() || !addPage(transfer, page.get())) {
+                        // Other load balancers get their turn until this one reports its position again.
+                        peers.remove(transfer.from);
+                    }
+                    onChange.run();
+                });
     }
 
-    /** A message from another load balancer. */
-    void received(String from, MirrorMessage message, long now) {
-        if (!others.contains(from)) {
-            return;
-        }
-        if (message instanceof Progress progress) {
-            position(from, progress.position(), progress.connected(), now);
-        } else if (message instanceof PageRequest request) {
-            answer(from, request.after());
-        } else if (message instanceof Page page) {
-            page(from, page, now);
-        } else if (message instanceof Lost lost) {
-            lost(from, lost.position(), now);
-        }
+    private void receive(Member sender, Progress progress) {
+        position(sender.id(), progress.position(), progress.connected(), worker.millis());
+        onChange.run();
     }
 
     private void position(String from, Mirror.Position position, boolean connected, long now) {
@@ -214,16 +224,13 @@ final class PeerExchange {
         Peer before = peers.get(from);
         boolean stillAhead = before != null && before.serial() > own && store.lastRead() < before.receivedAt();
         peers.put(from, new Peer(position, connected, now, before != null && stillAhead ? before.aheadSince() : now));
-        if (before == null) {
-            // It may have missed the position of this one, because it did not know this one yet.
-            sent = null;
-        }
+
         if (connected
                 && !sentConnected
                 && position.serial() <= own
                 && !position.equals(store.mirror().position())) {
             // The database may have lost changes. The other one checks that when it receives this position.
-            sent = null;
+            positions.withdraw();
         }
         if (lacks(position)) {
             store.readSoon();
@@ -233,14 +240,14 @@ final class PeerExchange {
         }
     }
 
-    private void lost(String from, Mirror.Position lost, long now) {
-        if (transfer == null && lost.equals(store.mirror().position())) {
-            ask(new Transfer(from, Mirror.EMPTY, lost), now);
+    private void replaceLost(Member from, Mirror.Position lost) {
+        if (!transferring && lost.equals(store.mirror().position())) {
+            ask(new Transfer(from.id(), Mirror.EMPTY, lost));
         }
     }
 
     /** A document that changes between two pages gets a higher serial, and so it comes again. */
-    private void answer(String to, long after) {
+    private Page pageAfter(long after) {
         Mirror mirror = store.mirror();
         List<Mirror.Entry> newer = mirror.entries().stream()
                 .filter(entry -> entry.serial() > after)
@@ -255,14 +262,12 @@ final class PeerExchange {
             }
             entries.add(entry);
         }
-        topic.send(to, new Page(mirror.position(), mirror.digest(), after, entries, entries.size() < newer.size()));
+        return new Page(mirror.position(), mirror.digest(), entries, entries.size() < newer.size());
     }
 
-    private void page(String from, Page page, long now) {
-        Transfer running = transfer;
-        if (running == null || !running.from.equals(from) || running.after != page.after()) {
-            return;
-        }
+    /** Returns false if the sender's documents cannot be used, or are older than it has reported. */
+    private boolean addPage(Transfer running, Page page) {
+        String from = running.from;
         try {
             for (Mirror.Entry entry : page.entries()) {
                 running.entries.put(entry);
@@ -270,26 +275,23 @@ final class PeerExchange {
             }
         } catch (IllegalArgumentException e) {
             LOG.debug("the documents of load balancer {} are not used: {}", from, e.getMessage());
-            return;
+            return false;
         }
         if (page.more()) {
-            ask(running, now);
-            return;
+            ask(running);
+            return true;
         }
-        transfer = null;
+
         Optional<Mirror> complete = running.entries.build(page.position(), page.digest());
         if (complete.isEmpty() && !running.whole) {
             // The two differ in older changes, too.
-            ask(new Transfer(from, Mirror.EMPTY, running.lost), now);
-            return;
+            ask(new Transfer(from, Mirror.EMPTY, running.lost));
+            return true;
         }
         boolean adopted = complete.isPresent() && store.adopt(complete.get(), running.lost);
         Peer peer = peers.get(from);
-        if (peer != null
-                && peer.serial() > store.mirror().serial()
-                && (!adopted || page.position().serial() < peer.serial())) {
-            // It does not have what it claims, or that is of no use. Asking again at once would not end.
-            peers.remove(from);
-        }
+        return peer == null
+                || peer.serial() <= store.mirror().serial()
+                || (adopted && page.position().serial() >= peer.serial());
     }
 }

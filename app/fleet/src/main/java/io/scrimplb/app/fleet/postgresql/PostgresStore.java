@@ -7,7 +7,6 @@ import io.scrimplb.app.core.peers.PauseDetector;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.peers.Topic;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.StateDirectory;
@@ -53,9 +52,6 @@ public final class PostgresStore implements ConfigStore {
             "scrimp_config_serial",
             "Serial of the latest change of the database that is in force. Only with PostgreSQL.");
 
-    /** Topic of the messages that load balancers send each other about the database. */
-    static final String TOPIC = "config-database";
-
     /** Invalid documents that the status names one by one. */
     static final int MAX_REFUSALS = 20;
 
@@ -85,7 +81,6 @@ public final class PostgresStore implements ConfigStore {
     private final PauseDetector pauses = new PauseDetector(ChangeLogFollower::millis);
     private final Peers peers;
     private final Roster roster;
-    private final Topic<MirrorMessage> topic;
 
     private final List<Consumer<Configuration>> listeners = new ArrayList<>();
     /** What the listeners have. Written under their lock. */
@@ -115,7 +110,7 @@ public final class PostgresStore implements ConfigStore {
             StoreConfig config, StateDirectory state, ConfigurationRules rules, Peers peers, Roster roster) {
         this.peers = peers;
         this.roster = roster;
-        topic = peers.topic(TOPIC, MirrorMessage.CODEC);
+
         pullInterval = config.pullInterval();
         copy = new LastGoodCopy(state);
         documents = new DatabaseDocuments(
@@ -124,7 +119,7 @@ public final class PostgresStore implements ConfigStore {
                 new ChangeLog(rules),
                 copy.file(),
                 this::changed);
-        exchange = new PeerExchange(documents, topic);
+        exchange = new PeerExchange(documents, peers, worker, this::update);
     }
 
     /**
@@ -156,9 +151,7 @@ public final class PostgresStore implements ConfigStore {
                     way.name().toLowerCase(Locale.ROOT));
         }
         metrics.gauge(CONFIG_SERIAL, () -> published.serial());
-        peers.watch(this::execute, exchange::view);
-        topic.subscribe(
-                this::execute, (from, message) -> exchange.received(from.id(), message, ChangeLogFollower.millis()));
+        exchange.open();
     }
 
     @Override
@@ -206,7 +199,7 @@ public final class PostgresStore implements ConfigStore {
         if (started && pauses.isStale()) {
             documents.readSoon();
         }
-        exchange.tick(published.position(), documents.failure().isEmpty(), ChangeLogFollower.millis());
+        exchange.tick(published.position(), documents.failure().isEmpty());
         updateStatus();
         caughtUp = caughtUp || hasLatest();
         pendingSaves.removeIf(this::finish);

@@ -2,6 +2,7 @@ package io.scrimplb.app.fleet.postgresql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.peers.Codec;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
@@ -9,14 +10,14 @@ import org.junit.jupiter.api.Test;
 class MirrorMessageTest {
     @Test
     void eachMessageIsReadAndWrittenUnchanged() throws IOException {
-        String samples = """
-{"type":"progress","position":{"serial":7,"revision":"r"},"connected":true}
-{"type":"page-request","after":3}
-{"type":"page","position":{"serial":7,"revision":"r"},"digest":9,"after":3,"entries":[{"document":"a/b","serial":4,"refusal":"no","id":"i","number":2,"parents":["p"],"content":"{}","author":"anna","time":5,"comment":"why"}],"more":true}
-{"type":"lost","position":{"serial":7,"revision":"r"}}""";
-        var codec = MirrorMessage.CODEC;
-        for (String text : samples.lines().toList()) {
-            assertThat(codec.encoder().apply(codec.decoder().decode(text))).isEqualTo(text);
-        }
+        assertUnchanged(Codec.of(PeerExchange.Progress.class), """
+                {"position":{"serial":7,"revision":"r"},"connected":true}""");
+        assertUnchanged(PeerExchange.PAGE.requests(), "{\"after\":3}");
+        assertUnchanged(PeerExchange.PAGE.answers(), """
+                {"position":{"serial":7,"revision":"r"},"digest":9,"entries":[{"document":"a/b","serial":4,"refusal":"no","id":"i","number":2,"parents":["p"],"content":"{}","author":"anna","time":5,"comment":"why"}],"more":true}""");
+    }
+
+    private static <M> void assertUnchanged(Codec<M> codec, String text) throws IOException {
+        assertThat(codec.encoder().apply(codec.decoder().decode(text))).isEqualTo(text);
     }
 }

@@ -5,40 +5,45 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
-import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.app.core.peers.TableSimulation;
+import io.scrimplb.app.core.process.ManualWorker;
+import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.store.DocumentContent;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Revision;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two load balancers pass documents on, with a clock of the test. */
 class PeerExchangeTest {
-    private final SimulatedNetwork network = new SimulatedNetwork().holding();
-    private final Side ahead = new Side("ahead");
-    private final Side behind = new Side("behind");
-    private long now;
+    private final SimulatedNetwork network = new SimulatedNetwork();
+    private final ManualWorker time = new ManualWorker();
+    private final Side ahead = new Side(network.join("ahead", new Peers()), time);
+    private final Side behind = new Side(network.join("behind", new Peers()), time);
     private int pagesToLose;
     private int pages;
 
-    private final class Side implements PeerExchange.Store {
+    private static final class Side implements PeerExchange.Store {
 
-        private final PeerExchange exchange;
+        private final Worker worker;
         private Mirror mirror = Mirror.EMPTY;
         private boolean reachesDatabase;
         private boolean refuses;
         private long lastRead = Long.MIN_VALUE;
 
-        Side(String name) {
-            Peers peers = network.join(name, new Peers());
-            Topic<MirrorMessage> topic = peers.topic(PostgresStore.TOPIC, MirrorMessage.CODEC);
-            exchange = new PeerExchange(this, topic);
-            peers.watch(Runnable::run, exchange::view);
-            topic.subscribe(Runnable::run, (from, message) -> exchange.received(from.id(), message, now));
+        Side(Peers peers, Worker worker) {
+            this.worker = worker;
+            PeerExchange exchange = new PeerExchange(this, peers, worker, () -> {});
+            exchange.open();
+            worker.every(
+                    Duration.ZERO, Duration.ofMillis(100), () -> exchange.tick(mirror.position(), reachesDatabase));
         }
 
         @Override
@@ -54,7 +59,7 @@ class PeerExchangeTest {
 
         @Override
         public void readSoon() {
-            lastRead = reachesDatabase ? now : lastRead;
+            lastRead = reachesDatabase ? worker.millis() : lastRead;
         }
 
         @Override
@@ -64,13 +69,8 @@ class PeerExchangeTest {
     }
 
     private void runUntil(long end) {
-        network.lose(message -> message.text().contains("\"page\"") && pages++ < pagesToLose);
-        for (; now <= end; now += 100) {
-            for (Side side : List.of(ahead, behind)) {
-                side.exchange.tick(side.mirror.position(), side.reachesDatabase, now);
-            }
-            network.deliver();
-        }
+        network.lose(message -> message.topic().equals("mirror-documents-answer") && pages++ < pagesToLose);
+        time.advance(Duration.ofMillis(end - time.millis()));
     }
 
     private static Mirror.Entry entry(long serial, String name, Optional<String> content) {
@@ -94,6 +94,25 @@ class PeerExchangeTest {
         runUntil(PeerExchange.GRACE_MILLIS);
         assertThat(behind.mirror.configuration()).isEqualTo(ahead.mirror.configuration());
         assertThat(pages).isEqualTo(5);
+    }
+
+    @Test
+    void mirrorsConvergeAfterFaultsIfOnlyTheWriterOfEachChangeReachesTheDatabase() {
+        List<Mirror> changeLog = Stream.iterate(Mirror.EMPTY, last -> with(last, "app" + last.serial() % 7, "{}"))
+                .limit(101)
+                .toList();
+        TableSimulation.of((process, context) -> {
+                    Side side = new Side(process.peers, process.worker());
+                    return new TableSimulation.Replica(
+                            number -> {
+                                side.mirror = changeLog.get(number + 1);
+                                return CompletableFuture.completedFuture(null);
+                            },
+                            number -> side.mirror.serial() > number,
+                            () -> side.mirror.configuration());
+                })
+                .withoutReadiness()
+                .run();
     }
 
     @Test
@@ -149,7 +168,9 @@ class PeerExchangeTest {
     void damagedMessagesChangeNothing() {
         for (String message : List.of(
                 "", "[", "7", "{}", "{\"type\":\"page\",\"serial\":9}", "{\"type\":\"position\",\"serial\":9}")) {
-            network.send(new SimulatedNetwork.Message("ahead", "behind", PostgresStore.TOPIC, message));
+            network.send(new SimulatedNetwork.Message("ahead", "behind", "mirror", "=" + message));
+            network.send(new SimulatedNetwork.Message("ahead", "behind", "mirror-lost", message));
+            network.send(new SimulatedNetwork.Message("ahead", "behind", "mirror-documents", "9 0 0 1 " + message));
         }
         runUntil(10_000);
         assertThat(behind.mirror.serial()).isZero();

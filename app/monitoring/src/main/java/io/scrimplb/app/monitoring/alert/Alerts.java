@@ -1,9 +1,9 @@
 package io.scrimplb.app.monitoring.alert;
 
 import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.core.peers.MemberReports;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Topic;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Worker;
@@ -11,6 +11,7 @@ import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
 import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.membership.Member;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.seed.io.BoundedHttpClient;
 import java.time.Clock;
@@ -22,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -62,10 +62,10 @@ public final class Alerts implements AutoCloseable {
 
     private final Peers peers;
     private final SavedState file;
-    private final Topic<Collection<SharedIncident>> topic;
+    private final MemberReports<Collection<SharedIncident>> reports;
     private final Worker worker;
     private final Clock clock;
-    private final Map<String, Received> received = new ConcurrentHashMap<>();
+    private final Map<String, Received> received = new HashMap<>();
     private final Problems problems = new Problems();
     private @Nullable BoundedHttpClient client;
 
@@ -75,7 +75,6 @@ public final class Alerts implements AutoCloseable {
 
     private final IncidentTable table = new IncidentTable();
     private Map<Webhook, WebhookQueue> queues = new HashMap<>();
-    private boolean sharedIncidents;
     private long detectionNanos;
     /** The text of the file; null until it is read. */
     private @Nullable String saved;
@@ -101,25 +100,28 @@ public final class Alerts implements AutoCloseable {
         this.shared = shared;
 
         this.peers = peers;
-        this.topic = peers.topic("alerts", SharedIncident.CODEC);
+        this.reports = new MemberReports<>("alerts", SharedIncident.CODEC, pause(), peers, worker, this::receive);
         this.worker = worker;
         this.clock = clock;
     }
 
     public void start() {
-        topic.subscribe(
-                Runnable::run,
-                (from, incidents) -> received.put(
-                        from.id(),
-                        new Received(
-                                incidents.stream()
-                                        .map(one -> one.from(Reporters.name(from)))
-                                        .toList(),
-                                clock.instant())));
+        reports.open();
         worker.every(
                 LONGEST_INTERVAL.dividedBy(EVALUATIONS),
                 this::pause,
-                () -> peers.view().ifPresent(this::evaluate));
+                () -> peers.view().ifPresent(this::evaluateOrWithdraw));
+    }
+
+    private void receive(Member from, Collection<SharedIncident> incidents) {
+        String reporter = Reporters.name(from);
+        received.put(
+                from.id(),
+                new Received(
+                        incidents.stream()
+                                .map(incident -> incident.from(reporter))
+                                .toList(),
+                        clock.instant()));
     }
 
     /** Webhooks that do not take alerts, as of the last evaluation. */
@@ -134,11 +136,23 @@ public final class Alerts implements AutoCloseable {
         return Duration.ofNanos(Math.max(usual, Math.min(PAUSE_FACTOR * detectionNanos, longest)));
     }
 
-    private void evaluate(PeerView view) {
+    /** A load balancer that cannot evaluate its problems lets its report expire, so that another one takes over its incidents. */
+    private void evaluateOrWithdraw(PeerView view) {
+        boolean evaluated = false;
+        try {
+            evaluated = evaluate(view);
+        } finally {
+            if (!evaluated) {
+                reports.withdraw();
+            }
+        }
+    }
+
+    private boolean evaluate(PeerView view) {
         long start = System.nanoTime();
         Optional<AdminStatus> settled = status.get();
         if (settled.isEmpty()) {
-            return;
+            return false;
         }
         AlertConfig settings = config.get();
         Instant now = clock.instant();
@@ -166,7 +180,8 @@ public final class Alerts implements AutoCloseable {
             LOG.warn("{}", message.text());
             queues.values().forEach(queue -> queue.add(message));
         }
-        broadcast();
+        publish();
+        return true;
     }
 
     /**
@@ -236,7 +251,7 @@ public final class Alerts implements AutoCloseable {
     /** The last tables of the others. Of one that does not answer any more, only delivered alerts count, and only once. */
     private Map<String, Map<String, SharedIncident>> others(PeerView view, Instant now) {
         Map<String, Map<String, SharedIncident>> others = new HashMap<>();
-        received.forEach((id, message) -> {
+        Map.copyOf(received).forEach((id, message) -> {
             Map<String, SharedIncident> incidents = new HashMap<>();
             message.incidents()
                     .forEach(incident -> incidents.put(incident.finding().key(), incident));
@@ -253,22 +268,17 @@ public final class Alerts implements AutoCloseable {
     /** A webhook has accepted a message. The others learn it at once, so that none repeats it if this load balancer dies. */
     private void delivered(AlertMessage message) {
         table.delivered(message);
-        broadcast();
+        publish();
     }
 
-    /** Sends nothing while all is well. */
-    private void broadcast() {
+    private void publish() {
         List<SharedIncident> incidents = table.shared();
-        if (!incidents.isEmpty() || sharedIncidents) {
-            topic.broadcast(incidents);
-        }
-        sharedIncidents = !incidents.isEmpty();
+        reports.publish(incidents);
         save(incidents);
     }
 
     @Override
     public void close() {
         worker.close();
-        topic.subscribe(Runnable::run, (from, incidents) -> {});
     }
 }
