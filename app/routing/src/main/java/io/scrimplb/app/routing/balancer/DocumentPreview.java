@@ -10,6 +10,8 @@ import io.scrimplb.app.core.store.StoreException;
 import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.routing.control.ChangeEffects;
 import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.app.routing.registry.Plan;
+import io.scrimplb.app.routing.registry.Planner;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.app.routing.registry.RegistryStatus;
@@ -25,12 +27,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Tells what a change of the documents would do. One that can move a route or a filter is tried on a copy of the registry. Blocks.
+ * Tells what a change of the documents would do. One that can move a route or a filter is previewed with the {@link Planner}. Blocks.
  *
  * @param startedTls the settings at the start, because a reload does not change how certificates are ordered
  */
 record DocumentPreview(LoadBalancerConfig file, TlsConfig startedTls, ControlLoop control) {
-    /** Only a load balancer that stops takes so long for the copy. */
+    /** Only a load balancer that stops takes so long to supply its plan. */
     private static final long WAIT_SECONDS = 15;
 
     /** New problems of applications that are named. */
@@ -38,9 +40,8 @@ record DocumentPreview(LoadBalancerConfig file, TlsConfig startedTls, ControlLoo
 
     /** What the registry gets from the file and one state of the documents. */
     record Side(RegistryPolicy policy, List<StaticBackend> applications) {
-        void applyTo(Registry registry) {
-            registry.policy(policy);
-            registry.staticApplications(applications);
+        Plan planAfter(Plan previous) {
+            return Planner.preview(previous, policy, applications);
         }
     }
 
@@ -59,31 +60,32 @@ record DocumentPreview(LoadBalancerConfig file, TlsConfig startedTls, ControlLoo
     }
 
     private Effects tried(Side before, Side after) throws StoreException {
-        Registry trial = copy();
+
         // The registry may not have the last change yet.
-        before.applyTo(trial);
-        Set<String> problems = problems(trial).collect(Collectors.toSet());
+        Plan old = before.planAfter(currentPlan());
+        Plan next = after.planAfter(old);
+        Set<String> problems = problems(old).collect(Collectors.toSet());
         Set<String> changed = after.policy()
                 .shared()
                 .staticBackendsSince(before.policy().shared())
                 .keys(ApplicationDefinition::name);
-        Effects routes = trial.effectsOf(changed, after::applyTo);
+        Effects routes = next.effectsSince(old, changed);
         List<String> added =
-                problems(trial).filter(line -> !problems.contains(line)).toList();
+                problems(next).filter(line -> !problems.contains(line)).toList();
         return routes.and(new Effects(List.of(), Effects.limited(added, MAX_PROBLEMS), false));
     }
 
-    private static Stream<String> problems(Registry registry) {
-        return registry.problems().stream()
+    private static Stream<String> problems(Plan plan) {
+        return plan.status().problems().stream()
                 .filter(problem -> problem.subject().kind().equals(Subject.APPLICATION))
                 .map(problem -> problem.subject().name() + ": " + problem.message());
     }
 
-    private Registry copy() throws StoreException {
+    private Plan currentPlan() throws StoreException {
         try {
-            return control.ask(Registry::copy).get(WAIT_SECONDS, TimeUnit.SECONDS);
+            return control.ask(Registry::plan).get(WAIT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
-            throw new IllegalStateException("the registry cannot be copied", e);
+            throw new IllegalStateException("the current plan cannot be computed", e);
         } catch (TimeoutException e) {
             throw new StoreException(
                     StoreException.Kind.UNAVAILABLE,

@@ -1,7 +1,6 @@
 package io.scrimplb.app.routing.control;
 
 import io.scrimplb.app.core.certificates.TlsMaterial;
-import io.scrimplb.app.core.process.ClockSteps;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.MemberChange;
 import io.scrimplb.app.routing.registry.MemberEvent;
@@ -59,7 +58,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(ControlLoop.class);
-    /** Deadlines use the wall clock, which may be set, so the thread wakes up at least this often. */
+    /** The thread wakes up at least this often, to notice when the wall clock is set or the host's addresses change. */
     private static final long MAX_SLEEP_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(2);
@@ -70,7 +69,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     private final FailureLog failures = new FailureLog(LOG, "routing keeps its last configuration");
     private final Mailbox mailbox = new Mailbox();
     private final SwapThrottle pacer;
-    private final ClockSteps clockSteps;
+
     private final ProblemTracker problemTracker = new ProblemTracker(LOG);
     private final RouteLog routeLog = new RouteLog(LOG);
     private final Thread thread;
@@ -108,7 +107,6 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         this.output = output;
         this.clock = clock;
         this.pacer = new SwapThrottle(timing, System.nanoTime());
-        this.clockSteps = new ClockSteps(clock.instant(), System.nanoTime());
         this.thread = new Thread(this::run, "scrimp-control");
         this.thread.setDaemon(true);
     }
@@ -298,28 +296,25 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     private long sleepNanos() {
         long now = System.nanoTime();
         long wait = Math.min(MAX_SLEEP_NANOS, pacer.nanosUntilDue(now));
-        wait = until(registry.nextDeadline(), wait);
+        wait = atMost(registry.timeUntilDeadline().orElse(Duration.ofNanos(wait)), wait);
         wait = until(routeLog.limiter().due(), wait);
         wait = until(problemTracker.limiter().due(), wait);
         return Math.max(0, wait);
     }
 
     private long until(Optional<Instant> deadline, long waitNanos) {
-        if (deadline.isEmpty()) {
-            return waitNanos;
-        }
-        Duration left = Duration.between(clock.instant(), deadline.get());
+        return deadline.isEmpty() ? waitNanos : atMost(Duration.between(clock.instant(), deadline.get()), waitNanos);
+    }
+
+    private static long atMost(Duration left, long waitNanos) {
         return left.compareTo(Duration.ofNanos(waitNanos)) < 0 ? left.toNanos() : waitNanos;
     }
 
     private void turn(List<Mailbox.Event> events) {
         long start = System.nanoTime();
-        followClock();
         boolean changed = false;
         for (Mailbox.Event event : events) {
             changed |= take(event);
-            // The clock may be set while an event is handled.
-            followClock();
         }
         changed |= registry.expire();
         for (InetSocketAddress endpoint : registry.endpointsToCheck()) {
@@ -346,13 +341,6 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         }
         long now = System.nanoTime();
         pacer.worked(now, now - start);
-    }
-
-    private void followClock() {
-        clockSteps
-                .next(clock.instant(), System.nanoTime())
-                .map(ClockSteps::logged)
-                .ifPresent(registry::clockSet);
     }
 
     /** Handles one event. An event that fails is dropped, but those that follow it are not. */

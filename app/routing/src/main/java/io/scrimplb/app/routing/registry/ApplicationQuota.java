@@ -78,6 +78,7 @@ final class ApplicationQuota {
         trustedBytes = original.trustedBytes;
         used.putAll(original.used);
         waiting.addAll(original.waiting);
+        freed = original.freed;
     }
 
     ApplicationCost cost() {

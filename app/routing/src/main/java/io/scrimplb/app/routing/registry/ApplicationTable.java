@@ -1,11 +1,13 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.model.application.Route;
-import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.app.core.process.Difference;
+import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.spec.TunnelAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -15,14 +17,13 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -39,99 +40,142 @@ final class ApplicationTable {
      */
     static final int MAX_APPLICATIONS = 5_000;
 
-    private final Duration rememberFor;
     private final ApplicationQuota quota;
-    private final ReachabilityChecks reachability;
+
     private final ClaimTable claims;
     private final ClosedPaths closed;
     private final SortedMap<String, RegisteredApplication> applications = new TreeMap<>();
     /** Those with retained offers or remembered requests. Time and reachability matter only for these few. */
     private final Map<String, RegisteredApplication> leftovers = new TreeMap<>();
 
-    private final Set<String> qualified = new TreeSet<>();
-    private final Consumer<RegisteredApplication> tracker = this::track;
-    private Derived.@Nullable Surroundings surroundings;
-
     /** Why applications of a source are left out altogether, by source. */
     private final Map<String, String> refusals = new TreeMap<>();
     /** Names of the applications that each source offers now. */
     private final Map<String, Set<String>> namesBySource = new LinkedHashMap<>();
 
+    /** The endpoints that each away backend had when it left, by source. */
+    private final Map<String, Endpoints> lastEndpoints = new HashMap<>();
+
+    private Map<InetSocketAddress, Uptime> unreachable = Map.of();
+    private OfferValidator validator;
+    private RegisteredApplication.Context context;
+
     /**
-     * @param rememberFor how long an application that nobody offers keeps its claims
-     * @param quota limits how much is remembered; the oldest is forgotten first
+     * The endpoints of one source.
+     *
+     * @param tcp the endpoints that can be checked by connecting to them
      */
-    ApplicationTable(
-            ClaimPolicy policy, Duration rememberFor, ApplicationQuota quota, ReachabilityChecks reachability) {
-        this.reachability = reachability;
-        this.rememberFor = rememberFor;
-        this.quota = quota;
-        this.claims = new ClaimTable(policy);
-        this.closed = new ClosedPaths(claims);
-    }
-
-    /** A copy. */
-    ApplicationTable(ApplicationTable original, ApplicationQuota quota, ReachabilityChecks reachability) {
-        this.reachability = reachability;
-        this.rememberFor = original.rememberFor;
-        this.quota = quota;
-        this.claims = original.claims.copy();
-        this.closed = new ClosedPaths(original.closed, claims);
-        applications.putAll(original.applications);
-        applications.replaceAll((name, one) -> one.copy(claims, reachability, tracker));
-        original.leftovers
-                .keySet()
-                .forEach(name -> leftovers.put(name, Objects.requireNonNull(applications.get(name))));
-        surroundings = original.surroundings;
-        qualified.addAll(original.qualified);
-        refusals.putAll(original.refusals);
-        namesBySource.putAll(original.namesBySource);
-    }
-
-    /** Replaces the policy after a reload. All offers have to be replaced after it. */
-    void policy(ClaimPolicy next) {
-        claims.policy(next);
-        closed.policyChanged();
-    }
-
-    private void track(RegisteredApplication application) {
-        if (application.retained().isEmpty() && application.rememberedSince() == null) {
-            leftovers.remove(application.name(), application);
-        } else if (applications.get(application.name()) == application) {
-            leftovers.put(application.name(), application);
+    record Endpoints(Set<InetSocketAddress> all, Set<InetSocketAddress> tcp) {
+        boolean areInTunnel() {
+            return !all.isEmpty() && all.stream().allMatch(endpoint -> TunnelAddress.is(endpoint.getAddress()));
         }
+    }
+
+    ApplicationTable(ClaimPolicy policy, ApplicationQuota quota) {
+        this.quota = quota;
+        validator = new OfferValidator(policy, TokenDomains.NONE);
+        claims = new ClaimTable(policy);
+        closed = new ClosedPaths(claims, validator);
+        context = new RegisteredApplication.Context(claims, Set.of(), Uptime.START);
+    }
+
+    /** Continues from the table of the previous plan, which stays unchanged. The applications are shared. */
+    ApplicationTable(ApplicationTable previous) {
+        quota = new ApplicationQuota(previous.quota);
+        validator = previous.validator;
+        claims = new ClaimTable(previous.claims);
+        closed = new ClosedPaths(previous.closed, claims);
+        unreachable = previous.unreachable;
+        context = new RegisteredApplication.Context(claims, unreachable.keySet(), previous.context.now());
+        applications.putAll(previous.applications);
+        leftovers.putAll(previous.leftovers);
+        refusals.putAll(previous.refusals);
+        namesBySource.putAll(previous.namesBySource);
+        lastEndpoints.putAll(previous.lastEndpoints);
+    }
+
+    /** Sets the time of the changes that follow. */
+    void setTime(Uptime now) {
+        context = new RegisteredApplication.Context(claims, unreachable.keySet(), now);
+    }
+
+    /** Replaces an application with its changed copy, or removes it if nothing is left of it. */
+    private void store(RegisteredApplication application) {
+        String name = application.name();
+        leftovers.remove(name);
+        if (application.isGone()) {
+            applications.remove(name);
+            return;
+        }
+        applications.put(name, application);
+        if (application.isLeftover()) {
+            leftovers.put(name, application);
+        }
+    }
+
+    private void change(String name, UnaryOperator<RegisteredApplication> change) {
+        RegisteredApplication application = applications.get(name);
+        if (application != null) {
+            store(change.apply(application));
+        }
+    }
+
+    /** Applies a change to several applications, and returns whether it affected any of them. */
+    private boolean changeEach(Map<String, RegisteredApplication> among, UnaryOperator<RegisteredApplication> change) {
+        List<RegisteredApplication> changed = new ArrayList<>();
+        try {
+            for (RegisteredApplication application : among.values()) {
+                RegisteredApplication next = change.apply(application);
+                if (next != application) {
+                    changed.add(next);
+                }
+            }
+        } finally {
+            // The claim table already has their new claims.
+            changed.forEach(this::store);
+        }
+        return !changed.isEmpty();
+    }
+
+    /**
+     * Plans the versions of the applications that have changed.
+     *
+     * @param ongoing whether to include unchanged applications that have a roll-out or a backend that is away
+     */
+    void planVersions(Rollouts rollouts, boolean ongoing, boolean settled, Instant now) {
+        Set<String> versioned = rollouts.applications();
+        changeEach(applications, application -> {
+            boolean due = !application.hasPlannedVersions()
+                    || (ongoing && (application.isLeftover() || versioned.contains(application.name())));
+            return due ? application.withVersionsPlanned(rollouts, settled, now, context) : application;
+        });
+        rollouts.keepOnly(applications.keySet(), now);
+    }
+
+    /** Records the current rivals of protected applications, and leaves their offers out. */
+    void followRivals(Instant now) {
+        closed.followRivals(applications, now);
+        changeEach(applications, application -> application.withRivals(closed.rivals(application.name()), context));
+    }
+
+    ApplicationQuota quota() {
+        return quota;
+    }
+
+    OfferValidator validator() {
+        return validator;
+    }
+
+    /** Sets the rules against which offers are validated. The caller must submit the affected offers again. */
+    void setRules(ClaimPolicy policy, TokenDomains tokens) {
+        validator = new OfferValidator(policy, tokens);
+        // A route stays closed even if a more specific token has been issued for its host.
+        closed.setValidator(new OfferValidator(policy, TokenDomains.NONE));
     }
 
     /** The applications with retained offers or remembered requests, by name. */
     Collection<RegisteredApplication> leftovers() {
         return List.copyOf(leftovers.values());
-    }
-
-    /** Drops what was derived in other surroundings. */
-    void deriveIn(Derived.Surroundings present) {
-        if (!present.equals(surroundings)) {
-            forgetDerived();
-            surroundings = present;
-        }
-    }
-
-    void forgetDerived() {
-        applications.values().forEach(RegisteredApplication::forgetDerived);
-    }
-
-    void forgetDerived(Set<String> names) {
-        names.stream().map(applications::get).filter(Objects::nonNull).forEach(RegisteredApplication::forgetDerived);
-    }
-
-    /** The names of tenants' applications, in order. */
-    Set<String> qualifiedNames() {
-        return Collections.unmodifiableSet(qualified);
-    }
-
-    /** The routes that an application has got. */
-    List<Route> routes(String name) {
-        RegisteredApplication application = applications.get(name);
-        return application == null ? List.of() : application.routes();
     }
 
     ClaimTable claims() {
@@ -165,23 +209,17 @@ final class ApplicationTable {
         return namesBySource.getOrDefault(source, Set.of());
     }
 
-    /** The endpoints of all applications of a source. */
-    Set<InetSocketAddress> endpoints(String source) {
-        return endpoints(source, protocol -> true);
-    }
-
-    /** Those of them that a connection can check. */
-    Set<InetSocketAddress> tcpEndpoints(String source) {
-        return endpoints(source, ApplicationProtocol::usesTcp);
-    }
-
-    private Set<InetSocketAddress> endpoints(String source, Predicate<ApplicationProtocol> wanted) {
-        Set<InetSocketAddress> endpoints = new HashSet<>();
+    /** Returns the endpoints that a source offers or, if it is away, offered when it left. */
+    Endpoints endpoints(String source) {
+        Endpoints endpoints = new Endpoints(new HashSet<>(), new HashSet<>());
         for (String name : names(source)) {
             Offer offer = offer(source, name);
-            endpoints.addAll(offer == null || !wanted.test(offer.protocol()) ? List.of() : offer.endpoints());
+            if (offer != null) {
+                endpoints.all().addAll(offer.endpoints());
+                endpoints.tcp().addAll(offer.protocol().usesTcp() ? offer.endpoints() : List.of());
+            }
         }
-        return endpoints;
+        return lastEndpoints.getOrDefault(source, endpoints);
     }
 
     /** Why applications of a source are left out altogether, by source. */
@@ -198,87 +236,91 @@ final class ApplicationTable {
      * Retains the offers of backends that went away. Takes all backends of one view together, so that an application
      * never has fewer endpoints than it should.
      */
-    void away(Set<String> sources, Instant now) {
+    void retain(Set<String> sources) {
         Set<String> names = new TreeSet<>();
         for (String source : sources) {
+            lastEndpoints.put(source, endpoints(source));
+            names.addAll(names(source));
+            namesBySource.remove(source);
             refusals.remove(source);
+            quota.remove(source);
             closed.withdraw(source);
-            Set<String> ofSource = namesBySource.remove(source);
-            names.addAll(ofSource == null ? Set.of() : ofSource);
         }
-        for (String name : names) {
-            RegisteredApplication application = applications.get(name);
-            if (application != null) {
-                application.away(sources, now);
-                removeIfGone(application);
-            }
-        }
-        limitRemembered(now);
+        names.forEach(name -> change(name, application -> application.withAway(sources, context)));
+        limitRemembered();
     }
 
     /** Retained offers of all applications that no present member offers. */
-    Stream<Offer> neededRetained() {
+    private Stream<Offer> neededRetained() {
         return leftovers.values().stream().flatMap(application -> application.retained().needed().stream());
     }
 
-    /**
-     * Takes note that an endpoint of an away backend became reachable or unreachable.
-     *
-     * @return whether an application needs that endpoint
-     */
-    boolean reachabilityChanged(InetSocketAddress endpoint, Instant now) {
-        boolean changed = false;
-        for (RegisteredApplication application : leftovers()) {
-            changed |= application.reachabilityChanged(endpoint, now);
-        }
-        return changed;
+    /** Returns the away backends whose endpoints get requests if they are reachable. */
+    Set<String> neededSources() {
+        return neededRetained().map(Offer::source).collect(Collectors.toSet());
     }
 
-    /** Removes the retained offers of a backend. */
-    void removeRetained(String source, Instant now) {
-        for (RegisteredApplication application : leftovers()) {
-            application.removeRetained(source, now);
-            removeIfGone(application);
-        }
-        limitRemembered(now);
+    /** Returns the TCP endpoints of away backends that get requests if they are reachable. */
+    Set<InetSocketAddress> neededEndpoints() {
+        return neededRetained()
+                .filter(offer -> offer.protocol().usesTcp())
+                .flatMap(offer -> offer.endpoints().stream())
+                .collect(Collectors.toSet());
+    }
+
+    Map<InetSocketAddress, Uptime> unreachable() {
+        return unreachable;
+    }
+
+    /** Takes the result of {@link ReachabilityChecks#unreachable}, and returns whether any application is affected. */
+    boolean setUnreachable(Map<InetSocketAddress, Uptime> next) {
+        Set<InetSocketAddress> changed = Difference.keys(unreachable, next);
+        changed.removeIf(endpoint -> unreachable.containsKey(endpoint) && next.containsKey(endpoint));
+        unreachable = next;
+        setTime(context.now());
+        return changeEach(leftovers, application -> {
+            boolean affected = application.retained().needed().stream()
+                    .anyMatch(offer -> !Collections.disjoint(changed, offer.endpoints()));
+            return affected ? application.withRetained(application.retained(), context) : application;
+        });
+    }
+
+    /**
+     * Removes all offers of a source, including retained ones.
+     *
+     * @param onPurpose whether routes that nobody else offers become free at once
+     */
+    void remove(String source, boolean onPurpose) {
+        quota.remove(source);
+        closed.withdraw(source);
+        replace(source, names(source), Map.of(), name -> onPurpose);
+        changeEach(leftovers, application -> application.withoutRetained(source, context));
+        limitRemembered();
     }
 
     /** Removes the retained offer of a backend for one application. */
-    void removeRetained(String source, String name, Instant now) {
-        RegisteredApplication application = applications.get(name);
-        if (application != null) {
-            application.removeRetained(source, now);
-            removeIfGone(application);
-        }
+    void removeRetained(String source, String name) {
+        change(name, application -> application.withoutRetained(source, context));
+    }
+
+    List<String> namesOf(Predicate<RegisteredApplication> condition) {
+        return applications.values().stream()
+                .filter(condition)
+                .map(RegisteredApplication::name)
+                .toList();
     }
 
     /** Forgets an application at once if nobody offers it. */
-    void forgetIfOnlyRemembered(String name, Instant now) {
-        RegisteredApplication application = applications.get(name);
-        if (application != null && application.isOnlyRemembered()) {
-            application.forget(now);
-            removeIfGone(application);
-        }
-    }
-
-    /** Removes offers, and at once forgets the applications that are left without any. */
-    void withoutRemembering(Runnable removal, Instant now) {
-        List<RegisteredApplication> served = applications.values().stream()
-                .filter(application -> !application.isOnlyRemembered())
-                .toList();
-        removal.run();
-        for (RegisteredApplication application : served) {
-            if (application.isOnlyRemembered()) {
-                application.forget(now);
-                removeIfGone(application);
-            }
-        }
+    void forgetIfOnlyRemembered(String name) {
+        change(
+                name,
+                application -> application.isOnlyRemembered() ? application.withoutRemembered(context) : application);
     }
 
     /** The endpoints that any source offers now. */
     Set<InetSocketAddress> allEndpoints() {
         return namesBySource.keySet().stream()
-                .flatMap(source -> endpoints(source).stream())
+                .flatMap(source -> endpoints(source).all().stream())
                 .collect(Collectors.toSet());
     }
 
@@ -287,66 +329,55 @@ final class ApplicationTable {
      *
      * @param replaceAll replaces the offers of all sources, away ones included
      */
-    void rename(Runnable replaceAll, Instant now) {
-        List<RegisteredApplication> served = applications.values().stream()
-                .filter(application -> !application.offers().isEmpty()
-                        || !application.retained().isEmpty())
-                .toList();
-        served.forEach(application -> application.retained().removeLimited());
+    void rename(Runnable replaceAll) {
+        List<String> served = namesOf(RegisteredApplication::hasOffers);
+        changeEach(leftovers, RegisteredApplication::withoutRetainedTenants);
         replaceAll.run();
-        for (RegisteredApplication application : served) {
-            application.forgetLimitedIfUnused(now);
-            removeIfGone(application);
+        for (String name : served) {
+            change(name, application -> application.withRetained(application.retained(), context));
+            change(
+                    name,
+                    application ->
+                            application.hasOffers() ? application : application.withoutRememberedTenants(context));
         }
     }
 
     /**
-     * Replaces all offers of a source.
+     * Adds or replaces offers of a source.
      *
-     * @param removed whether the source has removed the application of a name on purpose. If nobody else offers it, it is not remembered
+     * @param mayBeGone the applications that the source no longer offers, unless they are in {@code offers}
+     * @param removed tests whether an application was removed on purpose, in which case its routes are not remembered
      */
-    void replace(String source, Map<String, Offer> offers, Predicate<String> removed, Instant now) {
-        replace(source, names(source), offers, removed, now);
-    }
-
-    /** The same for some offers. Of the others, those in {@code mayBeGone} are removed, and the rest stay. */
-    void replace(
-            String source, Set<String> mayBeGone, Map<String, Offer> offers, Predicate<String> removed, Instant now) {
+    void replace(String source, Set<String> mayBeGone, Map<String, Offer> offers, Predicate<String> removed) {
         refusals.remove(source);
+        lastEndpoints.remove(source);
         Set<String> accepted = new LinkedHashSet<>();
         offers.forEach((name, offer) -> {
-            RegisteredApplication application = admit(offer, name, now);
+            RegisteredApplication application = admit(offer, name);
             if (application != null) {
                 accepted.add(name);
-                application.put(offer, now);
+                store(application.withOffer(offer, context));
             }
         });
         List<String> gone =
                 mayBeGone.stream().filter(name -> !accepted.contains(name)).toList();
         if (!gone.isEmpty() || !names(source).containsAll(accepted)) {
-            // A copy of the table shares the set.
+            // The previous plan shares the set.
             Set<String> all = new LinkedHashSet<>(names(source));
             gone.forEach(all::remove);
             all.addAll(accepted);
             namesBySource.compute(source, (same, before) -> all.isEmpty() ? null : all);
         }
-        boolean left = false;
-        for (String name : gone) {
-            RegisteredApplication application = applications.get(name);
-            if (application != null) {
-                application.remove(source, removed.test(name), now);
-                removeIfGone(application);
-                left = true;
-            }
+        gone.forEach(
+                name -> change(name, application -> application.withoutOffer(source, removed.test(name), context)));
+        if (!gone.isEmpty()) {
+            limitRemembered();
         }
-        if (left) {
-            limitRemembered(now);
-        }
-        limitTrustedRemembered(now);
+        limitTrustedRemembered();
     }
 
     /** What is remembered of members with the cluster secret gives way to what they offer now. */
-    private void limitTrustedRemembered(Instant now) {
+    private void limitTrustedRemembered() {
         List<RegisteredApplication> latestFirst = leftovers.values().stream()
                 .filter(application -> application.isOnlyRemembered() && application.isTrusted())
                 .sorted(Comparator.comparing(ApplicationTable::since).reversed())
@@ -355,8 +386,7 @@ final class ApplicationTable {
         for (RegisteredApplication application : latestFirst) {
             room -= application.rememberedBytes(quota.cost());
             if (room < 0) {
-                application.forget(now);
-                removeIfGone(application);
+                store(application.withoutRemembered(context));
             }
         }
     }
@@ -366,7 +396,7 @@ final class ApplicationTable {
      * fill the heap. Members whose tokens allow the same get at most a quarter, so that they do not push out the
      * others.
      */
-    private void limitRemembered(Instant now) {
+    private void limitRemembered() {
         List<RegisteredApplication> latestFirst = leftovers.values().stream()
                 .filter(application -> !application.limitedRemembered().isEmpty())
                 .sorted(Comparator.comparing(ApplicationTable::since).reversed())
@@ -379,16 +409,15 @@ final class ApplicationTable {
             long bytes = application.rememberedBytes(quota.cost());
             long own = byTrust.merge(remembered.get(0).rights(), bytes, Long::sum);
             if (own > room / 4 || all + bytes > room) {
-                application.forgetLimited(now);
-                removeIfGone(application);
+                store(application.withoutRememberedTenants(context));
             } else {
                 all += bytes;
             }
         }
     }
 
-    private static Instant since(RegisteredApplication remembered) {
-        return Objects.requireNonNull(remembered.rememberedSince());
+    private static Uptime since(RegisteredApplication remembered) {
+        return remembered.rememberedUntil(Duration.ZERO).orElseThrow();
     }
 
     /**
@@ -396,29 +425,30 @@ final class ApplicationTable {
      *
      * @return whether anything changed
      */
-    boolean expire(Instant now) {
-        boolean changed = false;
-        for (RegisteredApplication application : leftovers()) {
-            changed |= application.expireRetained(now);
-            Instant end = forgottenAt(application);
-            if (end != null && !end.isAfter(now)) {
-                application.forget(now);
-                changed = true;
-                removeIfGone(application);
-            }
-        }
-        return changed;
+    boolean expire(Duration rememberFor, Moment now) {
+        return changeEach(leftovers, application -> {
+            RetainedOffers retained = application.retained();
+            RegisteredApplication next = retained.end().filter(now::hasReached).isPresent()
+                    ? application.withRetained(retained.inReserve(), context)
+                    : application;
+            return next.rememberedUntil(rememberFor).filter(now::hasReached).isPresent()
+                    ? next.withoutRemembered(context)
+                    : next;
+        });
     }
 
     /** When {@link #expire} has to be called next. */
-    Optional<Instant> deadline() {
+    Optional<Uptime> deadline(Duration rememberFor) {
         return leftovers.values().stream()
-                .flatMap(application -> Stream.concat(
-                        Stream.ofNullable(forgottenAt(application)), application.retained().deadline().stream()))
+                .flatMap(application ->
+                        Uptime.earliest(
+                                application.rememberedUntil(rememberFor),
+                                application.retained().end())
+                                .stream())
                 .min(Comparator.naturalOrder());
     }
 
-    private @Nullable RegisteredApplication admit(Offer offer, String name, Instant now) {
+    private @Nullable RegisteredApplication admit(Offer offer, String name) {
         String source = offer.source();
         RegisteredApplication known = applications.get(name);
         if (known != null) {
@@ -434,47 +464,21 @@ final class ApplicationTable {
         int counted = applications.size() - names(Offer.STATIC).size();
         if (!source.equals(Offer.STATIC)
                 && counted >= MAX_APPLICATIONS
-                && !makeRoom(!offer.rights().unlimited(), now)) {
+                && !makeRoom(!offer.rights().unlimited())) {
             refusals.put(
                     source,
                     "offers application " + name + ", but " + MAX_APPLICATIONS
                             + " applications are known already; it is left out");
             return null;
         }
-        RegisteredApplication application = new RegisteredApplication(name, claims, reachability, tracker);
-        applications.put(name, application);
-        application.keepOut(closed.rivals(name), now);
-        if (ApplicationNames.isQualified(name)) {
-            qualified.add(name);
-        }
-        return application;
+        return new RegisteredApplication(name, closed.rivals(name));
     }
 
-    private boolean makeRoom(boolean limited, Instant now) {
+    private boolean makeRoom(boolean limited) {
         Optional<RegisteredApplication> oldest = leftovers.values().stream()
                 .filter(application -> application.isOnlyRemembered() && !(limited && application.isTrusted()))
                 .min(Comparator.comparing(RegisteredApplication::isTrusted).thenComparing(ApplicationTable::since));
-        oldest.ifPresent(application -> {
-            application.forget(now);
-            removeIfGone(application);
-        });
+        oldest.ifPresent(application -> store(application.withoutRemembered(context)));
         return oldest.isPresent();
-    }
-
-    private void removeIfGone(RegisteredApplication application) {
-        if (application.isGone() && applications.remove(application.name(), application)) {
-            leftovers.remove(application.name());
-            qualified.remove(application.name());
-        }
-    }
-
-    /** As {@link Registry#clockSet}. */
-    void clockSet(Duration step) {
-        leftovers.values().forEach(application -> application.clockSet(step));
-    }
-
-    private @Nullable Instant forgottenAt(RegisteredApplication application) {
-        Instant since = application.rememberedSince();
-        return since == null ? null : since.plus(rememberFor);
     }
 }

@@ -3,48 +3,44 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.proxy.spec.RouteSpec;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps the {@link RouteAssignment} up to date, and gives applications their routes when these have changed. Not thread-safe. */
-final class AssignedRoutes {
+/** A {@link RouteAssignment} together with the routes of each application. Immutable. */
+record AssignedRoutes(
+        Basis basis,
+        RouteAssignment assignment,
+        Map<String, List<Route>> connections,
+        Map<String, RouteList> byApplication) {
 
     /** All that an assignment depends on. */
-    private record Basis(
+    record Basis(
             long claims,
             RegistryPolicy.Forwarding forwarding,
             TokenDomains tokens,
             Map<String, Set<ClosedPaths.Key>> obstacles,
             boolean limitedWait) {}
 
-    private @Nullable Basis basis;
-    private @Nullable RouteAssignment assignment;
-    private Map<String, List<Route>> connections = Map.of();
-
-    /** Lets the copy of a registry begin with the routes of its original. */
-    void copyFrom(AssignedRoutes original) {
-        basis = original.basis;
-        assignment = original.assignment;
-        connections = original.connections;
-    }
-
-    /** @param limitedWait as in {@link RouteAssignment#of} */
-    RouteAssignment update(ApplicationTable table, RegistryPolicy policy, TokenDomains tokens, boolean limitedWait) {
-        Basis now = new Basis(
+    /** Assigns the routes. An application whose routes have not changed keeps the list that it has in {@code previous}. */
+    static AssignedRoutes assign(ApplicationTable table, PlanPolicy policy, @Nullable AssignedRoutes previous) {
+        Basis basis = new Basis(
                 table.claims().revision(),
-                policy.forwarding(),
-                tokens,
+                policy.operator().forwarding(),
+                policy.tokens(),
                 table.closed().obstacles(),
-                limitedWait);
-        Map<Integer, List<RouteSpec>> before = assignment == null ? Map.of() : assignment.routesByPort();
-        RouteAssignment next = assignment != null && now.equals(basis)
-                ? assignment
-                : RouteAssignment.of(table.claims(), policy, tokens, now.obstacles(), limitedWait, before);
-        Map<String, List<Route>> nextConnections =
+                policy.limitedWait());
+        if (previous != null && basis.equals(previous.basis)) {
+            return previous;
+        }
+        Map<Integer, List<RouteSpec>> before = previous == null ? Map.of() : previous.assignment.routesByPort();
+        RouteAssignment next = RouteAssignment.of(
+                table.claims(), policy.operator(), policy.tokens(), basis.obstacles(), policy.limitedWait(), before);
+        Map<String, List<Route>> connections =
                 RouteList.connections(next, table.claims().ports());
-        Set<String> changed = Difference.keys(connections, nextConnections);
+        Set<String> changed = Difference.keys(previous == null ? Map.of() : previous.connections, connections);
         for (int port : Difference.keys(before, next.routesByPort())) {
             changed.addAll(Difference.by(
                             RouteSpec::host,
@@ -52,20 +48,16 @@ final class AssignedRoutes {
                             next.routesByPort().getOrDefault(port, List.of()))
                     .keys(RouteSpec::upstream));
         }
-        table.applications().values().stream()
-                .filter(RegisteredApplication::isNew)
-                .forEach(one -> changed.add(one.name()));
         Map<String, List<RouteSpec>> routes = next.routesOf(changed);
+        Map<String, RouteList> byApplication = new HashMap<>(previous == null ? Map.of() : previous.byApplication);
         for (String name : changed) {
-            RegisteredApplication application = table.applications().get(name);
-            if (application != null) {
-                application.routes(new RouteList(
-                        nextConnections.getOrDefault(name, List.of()), routes.getOrDefault(name, List.of())));
-            }
+            var list = new RouteList(connections.getOrDefault(name, List.of()), routes.getOrDefault(name, List.of()));
+            byApplication.compute(name, (same, old) -> list.isEmpty() ? null : list);
         }
-        basis = now;
-        assignment = next;
-        connections = nextConnections;
-        return next;
+        return new AssignedRoutes(basis, next, connections, byApplication);
+    }
+
+    RouteList of(String application) {
+        return byApplication.getOrDefault(application, RouteList.NONE);
     }
 }

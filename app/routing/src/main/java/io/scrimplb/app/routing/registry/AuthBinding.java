@@ -36,6 +36,7 @@ final class AuthBinding {
 
     private final RegistryPolicy policy;
     private final List<LoginConfig> logins;
+    private final AssignedRoutes routes;
     private final Map<String, RegisteredApplication> applications;
 
     private final List<ProblemFinder.Finding> findings;
@@ -48,9 +49,11 @@ final class AuthBinding {
 
     AuthBinding(
             RegistryPolicy policy,
+            AssignedRoutes routes,
             Map<String, RegisteredApplication> applications,
             List<ProblemFinder.Finding> findings) {
         this.policy = policy;
+        this.routes = routes;
         this.logins = policy.forwarding().logins();
         this.applications = applications;
 
@@ -277,7 +280,7 @@ final class AuthBinding {
     }
 
     private Set<String> hosts(String name) {
-        return application(name).routes().hosts();
+        return routes.of(name).hosts();
     }
 
     private RegisteredApplication application(String name) {

@@ -2,10 +2,8 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.membership.Claims;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
 
@@ -28,34 +26,35 @@ final class CertificateQuota {
     /** How long a name counts after it was given up: the time over which Let's Encrypt counts orders. */
     static final Duration COUNTED = Duration.ofHours(3);
 
-    /** When each name was given up, by the rights of the tokens; {@link Instant#MAX} while it is in use. */
-    private final Map<Claims, Map<String, Instant>> names = new HashMap<>();
+    private static final Uptime IN_USE = new Uptime(Duration.ofSeconds(Long.MAX_VALUE));
+
+    /** When each name was given up, by the rights of the tokens; {@link #IN_USE} while it is in use. */
+    private final Map<Claims, Map<String, Uptime>> names = new HashMap<>();
 
     private int all;
     private boolean refused;
 
     /**
-     * Starts a new pass over all names, and drops those that were given up long enough ago. Names that are not granted
-     * again in this pass count as given up.
+     * Returns the quota for the next plan, without the names that were given up long enough ago. Names that the next plan
+     * does not ask for count as given up.
      */
-    void restart(Instant now) {
-        refused = false;
-        Instant limit = now.minus(COUNTED);
-        for (Iterator<Map<String, Instant>> each = names.values().iterator(); each.hasNext(); ) {
-            Map<String, Instant> own = each.next();
-            int before = own.size();
-            own.replaceAll((host, givenUp) -> givenUp.equals(Instant.MAX) ? now : givenUp);
-            own.values().removeIf(givenUp -> !givenUp.isAfter(limit));
-            all -= before - own.size();
-            if (own.isEmpty()) {
-                each.remove();
+    CertificateQuota next(Uptime now) {
+        CertificateQuota next = new CertificateQuota();
+        names.forEach((rights, before) -> {
+            Map<String, Uptime> own = new HashMap<>(before);
+            own.replaceAll((host, givenUp) -> givenUp.equals(IN_USE) ? now : givenUp);
+            own.values().removeIf(givenUp -> !now.isBefore(givenUp.plus(COUNTED)));
+            if (!own.isEmpty()) {
+                next.names.put(rights, own);
+                next.all += own.size();
             }
-        }
+        });
+        return next;
     }
 
     /** Whether a certificate may be ordered for a name. Ask for names with {@link #has} first. */
     boolean grant(Claims rights, String host) {
-        Map<String, Instant> own = names.computeIfAbsent(rights, token -> new HashMap<>());
+        Map<String, Uptime> own = names.computeIfAbsent(rights, token -> new HashMap<>());
         if (!own.containsKey(host)) {
             if (own.size() >= MAX_NAMES_PER_TOKEN || all >= MAX_LIMITED_NAMES) {
                 refused = true;
@@ -63,7 +62,7 @@ final class CertificateQuota {
             }
             all++;
         }
-        own.put(host, Instant.MAX);
+        own.put(host, IN_USE);
         return true;
     }
 
@@ -72,20 +71,13 @@ final class CertificateQuota {
         return names.getOrDefault(rights, Map.of()).containsKey(host);
     }
 
-    /** As {@link Registry#clockSet}. */
-    void clockSet(Duration step) {
-        names.values()
-                .forEach(own ->
-                        own.replaceAll((host, givenUp) -> givenUp.equals(Instant.MAX) ? givenUp : givenUp.plus(step)));
-    }
-
     /** When a refused name may be granted; empty if none was refused or none is given up. */
-    Optional<Instant> deadline() {
+    Optional<Uptime> deadline() {
         return !refused
                 ? Optional.empty()
                 : names.values().stream()
                         .flatMap(own -> own.values().stream())
-                        .filter(givenUp -> !givenUp.equals(Instant.MAX))
+                        .filter(givenUp -> !givenUp.equals(IN_USE))
                         .min(Comparator.naturalOrder())
                         .map(givenUp -> givenUp.plus(COUNTED));
     }

@@ -22,25 +22,38 @@ import org.jspecify.annotations.Nullable;
  * entry. {@link RouteAssignment} decides who gets what.
  */
 final class ClaimTable {
-    private final SortedMap<String, List<RouteClaim>> hosts = new TreeMap<>();
-    private final SortedMap<ListenPort, PortUsage> ports = new TreeMap<>();
+    private SortedMap<String, List<RouteClaim>> hosts = new TreeMap<>();
+    private SortedMap<ListenPort, PortUsage> ports = new TreeMap<>();
     private ClaimPolicy policy;
     private long sequence;
+    private boolean shared;
 
     ClaimTable(ClaimPolicy policy) {
         this.policy = policy;
     }
 
-    ClaimTable copy() {
-        ClaimTable copy = new ClaimTable(policy);
-        copy.hosts.putAll(hosts);
-        ports.forEach((port, usage) -> copy.ports.put(port, usage.copy()));
-        copy.sequence = sequence;
-        return copy;
+    /** Continues from the table of the previous plan. Its maps are shared until the first change. */
+    ClaimTable(ClaimTable previous) {
+        this(previous.policy);
+        hosts = previous.hosts;
+        ports = previous.ports;
+        sequence = previous.sequence;
+        shared = true;
+    }
+
+    /** Must be called before a claim or the use of a port changes, so that the previous plan stays as it is. */
+    void unshare() {
+        if (shared) {
+            hosts = new TreeMap<>(hosts);
+            ports = new TreeMap<>(ports);
+            ports.replaceAll((port, usage) -> usage.copy());
+            shared = false;
+        }
     }
 
     /** Replaces the policy after a reload. */
-    void policy(ClaimPolicy next) {
+    void setPolicy(ClaimPolicy next) {
+        unshare();
         policy = next;
         sequence++;
         ports.values().forEach(claims -> claims.policy(next));
@@ -48,19 +61,9 @@ final class ClaimTable {
         ports.values().forEach(PortUsage::settle);
     }
 
-    /** Takes a policy that differs only in the settings of applications, which decide no claim. */
-    void otherSettings(ClaimPolicy next) {
-        policy = next;
-        ports.values().forEach(usage -> usage.policy(next));
-    }
-
     /** Grows with each change that can matter for a {@link RouteAssignment}. */
     long revision() {
         return sequence;
-    }
-
-    ClaimPolicy policy() {
-        return policy;
     }
 
     /** The claims on each host, in order of priority. */
@@ -127,6 +130,7 @@ final class ClaimTable {
 
     /** Gives some paths of a claim another position. Its other paths keep theirs. */
     private void move(String host, RouteClaim claim, List<String> paths, Claimant position) {
+        unshare();
         sequence++;
         List<RouteClaim> parts = new ArrayList<>();
         parts.add(new RouteClaim(claim.port(), claim.kind(), paths, position));
@@ -145,6 +149,7 @@ final class ClaimTable {
     }
 
     private void apply(Change change, Collection<RouteClaim.Request> before) {
+        unshare();
         Set<String> concerned = new LinkedHashSet<>();
         before.forEach(request -> concerned.addAll(request.routes().hosts()));
         change.requests.forEach(request -> concerned.addAll(request.routes().hosts()));

@@ -134,16 +134,18 @@ final class ClosedPaths {
 
     private final Map<Claims, Integer> routesByOwner = new HashMap<>();
     private int reopenedRoutes;
-    private Optional<Instant> nextReport = Optional.empty();
-    private Runnable changed = () -> {};
+    private OfferValidator validator;
+    private long revision;
 
-    ClosedPaths(ClaimTable claims) {
+    ClosedPaths(ClaimTable claims, OfferValidator validator) {
+        this.validator = validator;
         this.claims = claims;
     }
 
-    /** Copies {@code original} for use with a copy of its claim table. The listener is not copied. */
+    /** Continues from the entries of the previous plan, which stay unchanged. */
     ClosedPaths(ClosedPaths original, ClaimTable claims) {
-        this(claims);
+        this(claims, original.validator);
+        revision = original.revision;
         entries.putAll(original.entries);
         requests.putAll(original.requests);
         offered.putAll(original.offered);
@@ -152,9 +154,13 @@ final class ClosedPaths {
         reopenedRoutes = original.reopenedRoutes;
     }
 
-    /** @param listener runs when {@link #all} or {@link #toShare} may have changed */
-    void onChange(Runnable listener) {
-        changed = listener;
+    /** Returns a number that grows whenever {@link #all} or {@link #toShare} may have changed. */
+    long revision() {
+        return revision;
+    }
+
+    void setValidator(OfferValidator next) {
+        validator = next;
     }
 
     /** Renews the claims of all entries. Call it after the policy of the claim table has changed. */
@@ -164,7 +170,7 @@ final class ClosedPaths {
 
     /** Replaces the definitions of a source that is present. */
     void define(String source, List<Definition> definitions, Instant now) {
-        Set<Offered> own = new HashSet<>();
+        Set<Offered> own = new LinkedHashSet<>();
         for (Definition definition : definitions) {
             if (definition.needsEntry()) {
                 // If a definition has become unreadable but its last valid form still serves the same place, the place
@@ -235,7 +241,7 @@ final class ClosedPaths {
         }
     }
 
-    /** Updates the {@link Rivals} of all entries, and tells each application which offers it has to leave out. */
+    /** Updates the {@link Rivals} of all entries. */
     void followRivals(Map<String, RegisteredApplication> applications, Instant now) {
         withUnknownDomain.forEach(this::claim);
         Map<Key, Rivals> found = new HashMap<>();
@@ -250,7 +256,6 @@ final class ClosedPaths {
             RegisteredApplication application = applications.get(key.name());
             setRivals(key, application == null ? rivals : withOffers(rivals, key, application), now);
         });
-        applications.values().forEach(application -> application.keepOut(rivals(application.name()), now));
     }
 
     /**
@@ -276,9 +281,11 @@ final class ClosedPaths {
 
     private boolean isProtected(String name, Offer offer) {
         // A source can have several definitions for one name, so the offer itself has to be checked too.
-        return offered.getOrDefault(offer.isStatic() ? StaticOffers.source(name) : offer.source(), Set.of()).stream()
+        return offered
+                        .getOrDefault(offer.isStatic() ? Source.Configuration.handleOf(name) : offer.source(), Set.of())
+                        .stream()
                         .anyMatch(one -> one.readable() && one.key().name().equals(name))
-                && validator().isProtected(name, offer.terms().written());
+                && validator.isProtected(name, offer.terms().written());
     }
 
     /** For each port and path of a host, its claimants in order of priority. */
@@ -335,11 +342,7 @@ final class ClosedPaths {
                 .toList();
         return one.application().equals(other.application())
                 && (serving.containsAll(List.of(new Key(one), new Key(other)))
-                        || validator().isProtected(one.application(), null));
-    }
-
-    private OfferValidator validator() {
-        return new OfferValidator(claims.policy(), TokenDomains.NONE);
+                        || validator.isProtected(one.application(), null));
     }
 
     /** Replaces the rivals of an entry. Returns the new entry, or empty if nothing has changed. */
@@ -353,10 +356,10 @@ final class ClosedPaths {
 
     /** The rivals of all entries with this name. */
     Rivals rivals(String name) {
-        return entries.getOrDefault(name, List.of()).stream()
-                .map(ClosedPath::rivals)
-                .reduce(Rivals::and)
-                .orElse(Rivals.NONE);
+        List<ClosedPath> named = entries.get(name);
+        return named == null
+                ? Rivals.NONE
+                : named.stream().map(ClosedPath::rivals).reduce(Rivals::and).orElseThrow();
     }
 
     /** Maps the name of each waiting application to the entries whose routes it must not get. */
@@ -397,7 +400,7 @@ final class ClosedPaths {
     private void setOffered(String source, Set<Offered> next) {
         Set<Offered> before = next.isEmpty() ? offered.remove(source) : offered.put(source, next);
         if (!next.equals(Objects.requireNonNullElse(before, Set.of()))) {
-            changed.run();
+            revision++;
         }
     }
 
@@ -413,7 +416,7 @@ final class ClosedPaths {
     }
 
     private Set<Offered> allOffered() {
-        return offered.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
+        return offered.values().stream().flatMap(Set::stream).collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
     /**
@@ -568,7 +571,7 @@ final class ClosedPaths {
                     -1);
         }
         claim(entry.name());
-        changed.run();
+        revision++;
         return true;
     }
 
@@ -610,7 +613,7 @@ final class ClosedPaths {
     }
 
     private void claim(String name) {
-        OfferValidator validator = validator();
+
         List<RouteClaim.Request> next = new ArrayList<>();
         for (ClosedPath entry : entries.getOrDefault(name, List.of())) {
             Claimant.Rank rank =
@@ -659,15 +662,17 @@ final class ClosedPaths {
      * Returns warnings about closed applications, and about applications that could not be recorded because of a limit.
      */
     List<ProblemFinder.Finding> findings(
-            RouteAssignment assignment, Map<String, RegisteredApplication> applications, Instant now) {
-        nextReport = Optional.empty();
+            AssignedRoutes routes, Map<String, RegisteredApplication> applications, Moment now) {
         Set<Offered> present = allOffered();
         Set<ProblemFinder.Finding> findings = new LinkedHashSet<>();
         Map<Claims, Integer> reported = new HashMap<>();
         for (ClosedPath entry : all()) {
             String name = entry.name();
-            List<Route> closed = assignment.closedRoutes(name);
-            Optional<Route> route = closed.stream().findFirst().or(() -> rememberedRoute(applications.get(name), now));
+            List<Route> closed = routes.assignment().closedRoutes(name);
+            boolean overdue =
+                    reportedAt(applications.get(name)).filter(now::hasReached).isPresent();
+            Optional<Route> route = (closed.isEmpty() && overdue ? routes.of(name) : closed)
+                    .stream().findFirst();
             if (route.isPresent()
                     && entry.places().stream().anyMatch(Place::canFallThrough)
                     && !isDefined(entry, present)
@@ -723,22 +728,20 @@ final class ClosedPaths {
                 + OfferValidator.listed(sites, MAX_REPORTED) + "): " + remedy;
     }
 
-    /** A route of an application that has been without a backend for longer than a restart takes. */
-    private Optional<Route> rememberedRoute(@Nullable RegisteredApplication application, Instant now) {
-        if (application == null || !application.isOnlyRemembered()) {
-            return Optional.empty();
-        }
-        Instant due = Objects.requireNonNull(application.rememberedSince()).plus(REPORT_AFTER);
-        if (due.isAfter(now)) {
-            nextReport = nextReport.filter(due::isAfter).or(() -> Optional.of(due));
-            return Optional.empty();
-        }
-        return application.routes().stream().findFirst();
+    /** Returns when an application will have been without a backend for longer than a restart takes. */
+    private static Optional<Uptime> reportedAt(@Nullable RegisteredApplication application) {
+        return application == null || !application.isOnlyRemembered()
+                ? Optional.empty()
+                : application.rememberedUntil(REPORT_AFTER);
     }
 
     /** When {@link #findings} has to be called again, because an application will then have been away for long enough to be reported. */
-    Optional<Instant> nextReport() {
-        return nextReport;
+    Optional<Uptime> nextReport(Collection<RegisteredApplication> leftovers, Moment now) {
+        return leftovers.stream()
+                .filter(application -> entries.containsKey(application.name()))
+                .flatMap(application -> reportedAt(application).stream())
+                .filter(now.uptime()::isBefore)
+                .min(Comparator.naturalOrder());
     }
 
     private static ProblemFinder.Finding warning(String name, String message, String condition, String summary) {

@@ -18,13 +18,10 @@ import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.UnknownHostException;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -32,11 +29,16 @@ import org.jspecify.annotations.Nullable;
  * Finds the address of an announced application, and refuses addresses to which a member must not send this load balancer's
  * clients (CWE-918, server-side request forgery). Decides by what the load balancer sees itself: where the member connects
  * from, and the addresses of this host and of other load balancers. What the member says of itself does not count. Accepts no
- * host names, because the control thread must not wait for a name server. Not thread-safe.
+ * host names, because the control thread must not wait for a name server. Immutable.
+ *
+ * @param local the addresses of this host
+ * @param ownPorts the ports of this load balancer's directories and sockets, which tokens and containers may not announce
  */
-final class EndpointAddressRules {
-    /** Time between two reads of the network interfaces. */
-    private static final Duration INTERFACE_INTERVAL = Duration.ofSeconds(10);
+record EndpointAddressRules(
+        Set<InetAddress> local,
+        Set<InetSocketAddress> forbidden,
+        Set<InetAddress> otherLoadBalancers,
+        Set<Integer> ownPorts) {
 
     /**
      * Services that give credentials to machines in a cloud, at addresses that are not link-local: AWS over IPv6, Google Cloud
@@ -55,30 +57,6 @@ final class EndpointAddressRules {
     private static final int IPV4_AT_END = 12;
     private static final int IPV4_BYTES = 4;
 
-    private final Supplier<Set<InetAddress>> interfaces;
-    private Set<InetAddress> local;
-    private Instant interfacesReadAt;
-    private final Set<InetSocketAddress> forbidden = new HashSet<>();
-    private Set<InetAddress> otherLoadBalancers = Set.of();
-    private Set<Integer> ownPorts = Set.of();
-
-    /** @param interfaces reads the present addresses of this host; empty if it cannot */
-    EndpointAddressRules(Supplier<Set<InetAddress>> interfaces, Instant now) {
-        this.interfaces = interfaces;
-        this.local = interfaces.get();
-        this.interfacesReadAt = now;
-    }
-
-    /** A copy. */
-    EndpointAddressRules(EndpointAddressRules original) {
-        this.interfaces = original.interfaces;
-        this.local = original.local;
-        this.interfacesReadAt = original.interfacesReadAt;
-        this.forbidden.addAll(original.forbidden);
-        this.otherLoadBalancers = original.otherLoadBalancers;
-        this.ownPorts = original.ownPorts;
-    }
-
     /**
      * Reads the addresses of the network interfaces. Empty if that fails, for example because the process has no file
      * descriptor left. Takes about 100 µs, more with many interfaces.
@@ -96,33 +74,21 @@ final class EndpointAddressRules {
     }
 
     /** Adds addresses that members must not announce; a wildcard stands for every address of this host. */
-    void forbid(Set<InetSocketAddress> more) {
-        forbidden.addAll(more);
+    EndpointAddressRules withForbidden(Set<InetSocketAddress> more) {
+        Set<InetSocketAddress> all = new HashSet<>(forbidden);
+        all.addAll(more);
+        return new EndpointAddressRules(local, all, otherLoadBalancers, ownPorts);
     }
 
-    /** Takes the ports of this load balancer's own directories and sockets, which no token and no container may announce. @return whether they changed */
-    boolean ownPortsChanged(Set<Integer> ports) {
-        boolean changed = !ports.equals(ownPorts);
-        ownPorts = Set.copyOf(ports);
-        return changed;
+    EndpointAddressRules withOwnPorts(Set<Integer> ports) {
+        return new EndpointAddressRules(local, forbidden, otherLoadBalancers, Set.copyOf(ports));
     }
 
-    /** Reads the network interfaces if that is due. @return whether this host got or lost an address */
-    boolean interfacesChanged(Instant now) {
-        if (now.isBefore(interfacesReadAt.plus(INTERFACE_INTERVAL)) && !now.isBefore(interfacesReadAt)) {
-            return false;
-        }
-        interfacesReadAt = now;
-        Set<InetAddress> present = interfaces.get();
-        if (present.isEmpty() || present.equals(local)) {
-            return false;
-        }
-        local = present;
-        return true;
+    EndpointAddressRules withLocal(Set<InetAddress> addresses) {
+        return new EndpointAddressRules(addresses, forbidden, otherLoadBalancers, ownPorts);
     }
 
-    /** Takes the other load balancers from a view. @return whether their addresses changed */
-    boolean loadBalancersChanged(ClusterView view) {
+    EndpointAddressRules withLoadBalancersOf(ClusterView view) {
         Set<InetAddress> present = new HashSet<>();
         for (Member member : view.members()) {
             InetAddress address = member.address().getAddress();
@@ -130,9 +96,7 @@ final class EndpointAddressRules {
                 present.add(address);
             }
         }
-        boolean changed = !present.equals(otherLoadBalancers);
-        otherLoadBalancers = present;
-        return changed;
+        return new EndpointAddressRules(local, forbidden, present, ownPorts);
     }
 
     /**

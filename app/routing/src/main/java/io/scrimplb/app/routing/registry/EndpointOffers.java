@@ -3,8 +3,6 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Branch;
-import io.scrimplb.membership.ClusterView;
-import io.scrimplb.membership.Role;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -23,18 +21,19 @@ import java.util.stream.Collectors;
  *
  * <p>Loops are found as in BGP (RFC 4271, 9.1.2), by the path that an announcement came. Each load balancer passes on only its
  * longest path, with itself at the end. That is enough: around a loop the path would grow at every step, so one of the load
- * balancers finds itself in it. Not thread-safe.
+ * balancers finds itself in it.
  */
 final class EndpointOffers {
 
-    private Set<String> ownCluster = Set.of();
+    /** The names that the load balancers of this cluster have in the path of an announcement. */
+    private final Set<String> ownCluster = new HashSet<>();
 
-    /** Takes the load balancers of this cluster from a view. */
-    void view(ClusterView view) {
-        ownCluster = view.members().stream()
-                .filter(member -> member.role() == Role.LOAD_BALANCER)
-                .map(Branch::nameOf)
-                .collect(Collectors.toSet());
+    EndpointOffers(Sources sources) {
+        for (MemberSource known : sources.present()) {
+            if (!known.isBackend()) {
+                ownCluster.add(Branch.nameOf(known.member()));
+            }
+        }
     }
 
     /**

@@ -22,6 +22,7 @@ public record LeaseStatus(
     static LeaseStatus of(
             LeasedEndpoint known,
             ApplicationTable applications,
+            AssignedRoutes routes,
             OperatorDecisions decisions,
             Map<String, Set<String>> problems) {
         String name = applications.names(known.id()).stream().findFirst().orElse("");
@@ -43,7 +44,7 @@ public record LeaseStatus(
                 hosts = offer.routes().hosts();
             }
         }
-        return new LeaseStatus(known.id(), name, hosts, applications.routes(name), all);
+        return new LeaseStatus(known.id(), name, hosts, routes.of(name), all);
     }
 
     public LeaseStatus {

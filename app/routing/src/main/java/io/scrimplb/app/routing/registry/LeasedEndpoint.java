@@ -2,14 +2,12 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 
@@ -65,9 +63,5 @@ public record LeasedEndpoint(String id, InetAddress address, Application applica
         return isId(source) && source.indexOf(TOKEN) >= 0
                 ? Optional.of(source.substring(source.indexOf(TOKEN)))
                 : Optional.empty();
-    }
-
-    Announcement announcement() {
-        return new Announcement(0, address.getHostAddress(), List.of(application));
     }
 }

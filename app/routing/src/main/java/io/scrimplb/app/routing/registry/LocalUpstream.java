@@ -48,14 +48,14 @@ public final class LocalUpstream {
                 .findFirst();
         // Only the load balancers know where they use TLS. Checks that never pass here have no effect.
         int port = Objects.requireNonNullElse(application.listenPort(), HTTPS_PORT);
-        SiteSpec site = new SiteSpec(SpecDerivation.checkedHost(application.domains()), port, port == HTTPS_PORT);
+        SiteSpec site = new SiteSpec(ApplicationPlanner.checkedHost(application.domains()), port, port == HTTPS_PORT);
         try {
             return Optional.of(new UpstreamSpec(
                             application.identity(),
                             BalancePolicy.ROUND_ROBIN,
                             List.of(new EndpointSpec(EndpointSpec.STATIC_MEMBER, address, 1, false)),
                             ConnectionTerms.of(application.options()).toSpec(application.protocol(), domain))
-                    .with(SpecDerivation.health(settings.health(), application.protocol())
+                    .with(ApplicationPlanner.health(settings.health(), application.protocol())
                             .with(site))
                     .with(settings.filters().stream()
                             .filter(filter -> filter.unconditional() instanceof HeadersSpec

@@ -1,10 +1,10 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.MemberFacts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -19,8 +19,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Turns announcements into offers. Checks addresses, routes and quotas in the same way for all who announce. Not
@@ -28,56 +28,68 @@ import org.jspecify.annotations.Nullable;
  */
 final class OfferIntake {
     private final EndpointAddressRules addresses;
-    private final ApplicationQuota quota;
+
     private final ApplicationTable applications;
-    private final EndpointOffers endpoints = new EndpointOffers();
-    private OfferValidator validator;
+    private final EndpointOffers endpoints;
+    private final OfferValidator validator;
+    private final Instant now;
 
-    OfferIntake(
-            ClaimPolicy policy,
-            TokenDomains tokens,
-            EndpointAddressRules addresses,
-            ApplicationQuota quota,
-            ApplicationTable applications) {
-        this.validator = new OfferValidator(policy, tokens);
-        this.addresses = addresses;
-        this.quota = quota;
+    OfferIntake(ApplicationTable applications, Sources sources, EndpointAddressRules addresses, Instant now) {
         this.applications = applications;
+        this.validator = applications.validator();
+        this.endpoints = new EndpointOffers(sources);
+        this.addresses = addresses;
+        this.now = now;
     }
 
-    /**
-     * Sets the policy and the token domains against which offers are validated. The caller must then submit all offers
-     * again.
-     */
-    void policy(ClaimPolicy next, TokenDomains tokens) {
-        validator = new OfferValidator(next, tokens);
+    /** Replaces the offers of the static backends that differ between two configurations. */
+    void replace(Source.Configuration before, Source.Configuration next) {
+        Set<String> changed = Difference.by(StaticBackend::name, before.backends(), next.backends())
+                .keys(StaticBackend::name);
+        if (!changed.isEmpty()) {
+            replace(next, changed::contains, changed);
+        }
+        if (!next.unreadable().equals(before.unreadable())) {
+            List<ClosedPaths.Definition> definitions = next.unreadable().stream()
+                    .map(closed -> new ClosedPaths.Definition(
+                            closed.name(),
+                            Claims.UNLIMITED,
+                            ClosedPath.Place.of(closed, true),
+                            true,
+                            false,
+                            false,
+                            false))
+                    .toList();
+            applications.closed().define(Offer.STATIC, definitions, now);
+        }
     }
 
-    /** Takes a view, for the announcements that follow. */
-    void view(ClusterView view) {
-        endpoints.view(view);
+    /** Replaces the offers of the selected static backends, and removes those in {@code mayBeGone} that no longer exist. */
+    void replace(Source.Configuration configuration, Predicate<String> selected, Set<String> mayBeGone) {
+        // A refusal would be lost unless the refused backend were checked again.
+        boolean all = applications.refusals().containsKey(Offer.STATIC);
+        List<StaticBackend> checked = configuration.backends().stream()
+                .filter(backend -> all || selected.test(backend.name()))
+                .toList();
+        Map<String, Offer> offers = new LinkedHashMap<>();
+        checked.forEach(backend -> offers.putIfAbsent(backend.name(), validator.fromFile(backend)));
+        applications.replace(Offer.STATIC, mayBeGone, offers, name -> configuration.complete());
+        ClosedPaths closed = applications.closed();
+        mayBeGone.forEach(name -> closed.withdraw(Source.Configuration.handleOf(name)));
+        for (StaticBackend backend : checked) {
+            closed.define(
+                    Source.Configuration.handleOf(backend.name()), List.of(definition(backend.application())), now);
+        }
     }
 
-    /** Checks an application from the load balancer's own file. */
-    Offer fromFile(StaticBackend backend) {
-        return validator.fromFile(backend);
-    }
-
-    /**
-     * Replaces all offers of a source.
-     *
-     * @param source handle of a member, or id of a leased application
-     * @param own address of the source, as it says
-     * @param facts what its connection proves
-     * @param away whether the announcement is the last one of a backend that has left
-     */
-    void replace(
-            String source,
-            @Nullable InetAddress own,
-            Announcement announcement,
-            MemberFacts facts,
-            boolean away,
-            Instant now) {
+    /** Replaces all offers of a member or a lease. */
+    void replace(Source.Announcer announcer) {
+        String source = announcer.handle();
+        Announcement announcement = announcer.announcement();
+        MemberFacts facts = announcer.facts();
+        if (announcement == null || facts == null) {
+            return;
+        }
         Claims rights = comparable(facts.claims());
         Map<String, List<Application>> byName = new LinkedHashMap<>();
         List<String> doubles = new ArrayList<>();
@@ -98,15 +110,19 @@ final class OfferIntake {
                     name,
                     application,
                     application.hasPort()
-                            ? addresses.check(own, announcement, application, facts)
+                            ? addresses.check(announcer.address(), announcement, application, facts)
                             : EndpointAddressRules.Verdict.NO_PORT,
                     ofOwner);
             return endpoints.join(same, check);
         };
-        ApplicationQuota.Fitting fitting =
-                quota.fit(source, rights, byName.keySet(), offers, name -> applications.offer(source, name));
+        ApplicationQuota.Fitting fitting = applications
+                .quota()
+                .fit(source, rights, byName.keySet(), offers, name -> applications.offer(source, name));
         applications.replace(
-                source, fitting.offers(), name -> announcement.complete() && !byName.containsKey(name), now);
+                source,
+                applications.names(source),
+                fitting.offers(),
+                name -> announcement.complete() && !byName.containsKey(name));
         if (!doubles.isEmpty()) {
             applications.refuse(
                     source,
@@ -116,7 +132,7 @@ final class OfferIntake {
         fitting.refusal().ifPresent(refusal -> applications.refuse(source, refusal));
         List<ClosedPaths.Definition> definitions = definitions(source, announcement, rights);
         putFilesBeforeContainers(source, byName);
-        if (away) {
+        if (announcer.isAway()) {
             applications.closed().defineAway(definitions, now);
         } else {
             applications.closed().define(source, definitions, now);
@@ -142,7 +158,7 @@ final class OfferIntake {
     }
 
     /** As {@link Registry#closePathsOf}. */
-    void closePathsOf(SavedBackend backend, Instant now) {
+    void closePathsOf(SavedBackend backend) {
         Claims rights = comparable(backend.facts().claims());
         applications.closed().defineAway(definitions(backend.member().id(), backend.announcement(), rights), now);
     }
@@ -188,7 +204,7 @@ final class OfferIntake {
     }
 
     /** The definition of a static backend whose offer is in the table. */
-    ClosedPaths.Definition definition(Application application) {
+    private ClosedPaths.Definition definition(Application application) {
         String name = application.name();
         ClosedPath.Place place = ClosedPath.Place.of(application, true);
         boolean closes = validator.isProtected(name, application.options().settings());
@@ -204,13 +220,6 @@ final class OfferIntake {
         Branch branch = application.branch();
         Claims tenant = branch == null ? null : branch.tenant();
         return tenant != null && ofSource.unlimited() ? comparable(tenant) : ofSource;
-    }
-
-    /** Removes all offers of a source. */
-    void remove(String source, boolean onPurpose, Instant now) {
-        quota.remove(source);
-        applications.closed().withdraw(source);
-        applications.replace(source, Map.of(), name -> onPurpose, now);
     }
 
     /** The name that an application of a member has here. */

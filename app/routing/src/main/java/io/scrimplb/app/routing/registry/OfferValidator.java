@@ -65,7 +65,7 @@ final class OfferValidator {
 
     private final ClaimPolicy policy;
     private final TokenDomains tokens;
-    /** By text. Also saves the memory for equal settings. */
+    /** A cache, which also lets equal settings share their memory. Previews use it from other threads. */
     private final Map<SettingsText, ReadSettings> known = new HashMap<>();
 
     private long knownBytes;
@@ -257,7 +257,7 @@ final class OfferValidator {
     }
 
     /** Empty if its filters cannot be read: they may protect the application. */
-    private Optional<ApplicationSettings> settings(
+    private synchronized Optional<ApplicationSettings> settings(
             String source, String application, @Nullable String own, List<String> refusals) {
         if (known.size() >= MAX_KNOWN || knownBytes > MAX_KNOWN_BYTES) {
             knownBytes = 0;

@@ -11,7 +11,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * What operators decided about endpoints, members and maintenance, at one moment. Immutable.
@@ -20,15 +19,14 @@ import java.util.stream.Stream;
  * @param now a maintenance that ended before does not count
  */
 record OperatorDecisions(SharedConfig shared, Map<String, AdminState> members, Instant now) {
-    static final OperatorDecisions NONE = new OperatorDecisions(SharedConfig.EMPTY, Map.of(), Instant.EPOCH);
 
-    static OperatorDecisions of(SharedConfig shared, MemberTable table, Instant now) {
+    static OperatorDecisions of(SharedConfig shared, Sources sources, Instant now) {
         Map<String, AdminState> members = new HashMap<>();
         if (!shared.members().isEmpty()) {
-            Stream.concat(table.present().stream(), table.away().stream()).forEach(known -> {
-                AdminState state = shared.member(known.name(), known.handle);
+            sources.members().forEach(known -> {
+                AdminState state = shared.member(known.name(), known.handle());
                 if (state != AdminState.ENABLED) {
-                    members.put(known.handle, state);
+                    members.put(known.handle(), state);
                 }
             });
         }

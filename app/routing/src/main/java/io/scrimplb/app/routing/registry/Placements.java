@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.membership.Announcement;
@@ -17,33 +18,39 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
  * Tells a member where one of its applications is served, what is in the way of a new one, and what a change would take away. Only the
  * operator's machines learn the last: it takes a trial with all applications, and names those of others. Changes nothing. Not thread-safe.
- *
- * @param trials makes a copy of the registry
  */
-record Placements(OfferIntake intake, ApplicationTable applications, RoutingTable table, Supplier<Registry> trials) {
+record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, Moment now) {
     /** Routes that an answer names. */
     private static final int MAX_ROUTES = WireLimits.REPORT_LINES;
 
+    Placements(Plan plan, Moment now) {
+        this(
+                plan,
+                plan.applications(),
+                new OfferIntake(
+                        plan.applications(), plan.sources(), plan.policy().addresses(), now.wall()),
+                now);
+    }
+
     /** @param isOpen whether the listener of a port is bound */
-    Placement of(RegisteredMember member, MemberFacts facts, Inquiry inquiry, Predicate<ListenPort> isOpen) {
+    Placement of(MemberSource member, MemberFacts facts, Inquiry inquiry, Predicate<ListenPort> isOpen) {
         long number = inquiry.number();
         Application wanted = inquiry.application();
         String name = intake.name(wanted, facts);
-        Offer offer = intake.examine(member.handle, wanted, facts);
+        Offer offer = intake.examine(member.handle(), wanted, facts);
         RouteSet routes = offer.routes();
         RegisteredApplication known = applications.applications().get(name);
         List<Offer> others = known == null
                 ? List.of()
                 : Stream.concat(known.offersInUse().stream(), known.retained().inUse().stream())
-                        .filter(one -> !one.source().equals(member.handle))
+                        .filter(one -> !one.source().equals(member.handle()))
                         .toList();
-        Offer present = known == null ? null : known.offer(member.handle);
+        Offer present = known == null ? null : known.offer(member.handle());
         if (known == null || present == null || inquiry.question() == Inquiry.Question.ADDING) {
             List<String> obstacles = new ArrayList<>(offer.refusals());
             if (!others.isEmpty()
@@ -57,15 +64,15 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
             if (wanted.host() == null
                     && wanted.hasPort()
                     && wanted.applicationPort() == routes.port()
-                    && (member.self ? Optional.of(InetAddress.getLoopbackAddress()) : facts.address())
-                            .filter(host -> table.wouldListenAt(new InetSocketAddress(host, routes.port())))
+                    && (member.self() ? Optional.of(InetAddress.getLoopbackAddress()) : facts.address())
+                            .filter(host -> wouldListenAt(new InetSocketAddress(host, routes.port())))
                             .isPresent()) {
                 obstacles.add("the application and the load balancer cannot both have port " + routes.listenPort()
                         + " of one machine; change one of the two");
             }
-            applications
+            plan.policy()
+                    .operator()
                     .claims()
-                    .policy()
                     .consoleDomain()
                     .filter(routes.hosts()::contains)
                     .ifPresent(host -> obstacles.add(host + " is the domain of the console; choose another one"));
@@ -82,8 +89,8 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
             // The changed settings have not arrived yet.
             return new Placement(number, Placement.State.FREE, List.of(), List.of());
         }
-        List<String> notes = new ArrayList<>(table.refusals(member, name));
-        boolean routed = !routes.isEmpty() && Set.copyOf(table.routes(name)).containsAll(first(routes));
+        List<String> notes = new ArrayList<>(refusals(member, name));
+        boolean routed = !routes.isEmpty() && Set.copyOf(plan.routesOf(name)).containsAll(first(routes));
         if (!routed || !known.isInUse(present) || !known.admission().test(present) || !present.answers()) {
             return new Placement(
                     number, notes.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED, List.of(), notes);
@@ -107,7 +114,7 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
     }
 
     /** @param removals as {@link Registry#removals} */
-    Placement ofRemoval(RegisteredMember member, MemberFacts facts, Inquiry inquiry, List<ClosedPath> removals) {
+    Placement ofRemoval(MemberSource member, MemberFacts facts, Inquiry inquiry, List<ClosedPath> removals) {
         if (!inquiry.application().isClosed()) {
             return placement(inquiry.number(), tried(member, facts, inquiry, removals), false);
         }
@@ -135,23 +142,21 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
         return placement(inquiry.number(), effects.and(new Effects(lines, List.of(), false)), letsIn);
     }
 
-    private Effects tried(RegisteredMember member, MemberFacts facts, Inquiry inquiry, List<ClosedPath> removals) {
+    private Effects tried(MemberSource member, MemberFacts facts, Inquiry inquiry, List<ClosedPath> removals) {
         Effects effects = Effects.NONE;
         if (facts.claims().isOperator()) {
             String name = inquiry.application().name();
-            Announcement now = Objects.requireNonNullElse(member.announcement, Announcement.NONE);
-            List<Application> offered = new ArrayList<>(now.applications());
+            Announcement last = Objects.requireNonNullElse(member.announcement(), Announcement.NONE);
+            List<Application> offered = new ArrayList<>(last.applications());
             // A removal by name alone leaves the member's usable definitions in place.
             offered.removeIf(one -> one.name().equals(name)
                     && (one.isClosed() || !inquiry.application().isClosed()));
             if (inquiry.question() == Inquiry.Question.ADDING) {
                 offered.add(inquiry.application());
             }
-            var next = new Announcement(now.revision() + 1, now.advertiseAddress(), offered, false, now.tunnel(), true);
-            effects = trials.get().effectsOf(Set.of(name), trial -> {
-                trial.announced(member.member, next, facts);
-                trial.mergeClosedPaths(removals);
-            });
+            var next =
+                    new Announcement(last.revision() + 1, last.advertiseAddress(), offered, false, last.tunnel(), true);
+            effects = preview(name, plan.sources().withAnnouncement(member, next, facts), removals);
         }
         return effects;
     }
@@ -162,7 +167,7 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
     }
 
     /** Many servers may announce at the same time, so only one that comes near another application is tried. */
-    Effects ofLease(LeasedEndpoint lease) {
+    static boolean needsPreview(LeasedEndpoint lease, OfferIntake intake, ApplicationTable applications) {
         String name = intake.name(lease.application(), lease.facts());
         RouteSet routes =
                 intake.examine(lease.id(), lease.application(), lease.facts()).routes();
@@ -174,9 +179,12 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
                         .flatMap(host -> RouteAssignment.covering(host).stream())
                         .flatMap(host -> applications.claims().at(host).stream())
                         .anyMatch(claim -> !claim.claimant().application().equals(name));
-        return near && lease.facts().claims().isOperator()
-                ? trials.get().effectsOf(Set.of(name), trial -> trial.leased(lease))
-                : Effects.NONE;
+        return near && lease.facts().claims().isOperator();
+    }
+
+    Effects ofLease(LeasedEndpoint lease) {
+        String name = intake.name(lease.application(), lease.facts());
+        return preview(name, plan.sources().with(new Source.Lease(lease)), List.of());
     }
 
     /** Returns the first {@link #MAX_ROUTES} routes, for use in an answer. */
@@ -197,7 +205,7 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
     private Optional<String> holder(String name, Offer offer) {
         RouteSet routes = offer.routes();
         boolean wholePort = routes.kind().takesWholePort();
-        Set<Route> held = Set.copyOf(table.routes(name));
+        Set<Route> held = Set.copyOf(plan.routesOf(name));
         for (String host : wholePort ? applications.claims().hosts().keySet() : routes.hosts()) {
             List<String> needed = routes.paths().stream()
                     .filter(path -> !held.contains(new Route(routes.kind(), routes.port(), host, path)))
@@ -227,5 +235,30 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
             }
         }
         return Optional.empty();
+    }
+
+    /** Tenants that are still waiting after a restart count as served, so that the preview shows what they would lose. */
+    private Effects preview(String name, Sources changed, List<ClosedPath> removals) {
+        PlanPolicy policy = plan.policy().withLimitedWait(false);
+        Plan before = Planner.plan(plan.sources(), policy, plan, now);
+        return Planner.plan(changed, removals, policy, before, now).effectsSince(before, Set.of(name));
+    }
+
+    /** Whether a listener at the port of an endpoint would get what is sent to that endpoint. */
+    private boolean wouldListenAt(InetSocketAddress endpoint) {
+        return plan.spec().listeners().stream()
+                .limit(1)
+                .anyMatch(any -> plan.policy()
+                        .addresses()
+                        .isBoundAt(new InetSocketAddress(any.address().getAddress(), endpoint.getPort()), endpoint));
+    }
+
+    /** What a member is told about one of its applications. */
+    private List<String> refusals(MemberSource known, String application) {
+        String subject = Subject.application(application).toString();
+        return plan.refusalsOf(known).stream()
+                .filter(line ->
+                        line.startsWith(subject + " ") || line.startsWith(subject + ":") || line.startsWith("member "))
+                .toList();
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Subject;
@@ -15,7 +16,6 @@ import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -37,55 +37,55 @@ final class ProblemFinder {
     /** The UDP ports of DNS, portmap, NTP, SNMP, LDAP, SSDP and memcached, which answer short questions at length (CISA TA14-017A). */
     private static final Set<Integer> AMPLIFIERS = Set.of(53, 111, 123, 161, 389, 1900, 11211);
 
-    private final Problems current = new Problems();
-    private Map<String, Set<String>> bySource = Map.of();
-    private Map<String, RegisteredApplication> applications = Map.of();
+    private final Map<String, RegisteredApplication> applications;
+    private final Instant now;
+    private final Set<Problem> found = new LinkedHashSet<>();
+    private final Map<String, Set<String>> bySource = new HashMap<>();
 
     private final Map<String, Integer> shownByTenant = new HashMap<>();
 
-    /** The present problems; known ones keep their date. */
-    List<Problem> find(
-            RouteAssignment assignment,
-            Map<String, RegisteredApplication> present,
-            Collection<Finding> others,
-            Instant now) {
-        Set<Problem> found = new LinkedHashSet<>();
-        Map<String, Set<String>> lines = new HashMap<>();
-        shownByTenant.clear();
-        applications = present;
-        others.forEach(other -> add(found, lines, other, now));
-        present.forEach((name, application) -> {
-            ofItsOffers(application).forEach(finding -> add(found, lines, finding, now));
-            for (String loss : assignment.losses(name)) {
-                Subject subject = Subject.application(name);
-                boolean shown = false;
-                for (Offer offer : application.offersInUse()) {
-                    shown |= addLine(lines, offer.source(), subject + " " + loss);
-                }
-                if (shown) {
-                    add(found, lines, new Finding(subject, loss), now);
-                }
-            }
-        });
-        current.set(found);
-        bySource = lines;
-        return current.get();
+    ProblemFinder(Map<String, RegisteredApplication> applications, Instant now) {
+        this.applications = applications;
+        this.now = now;
     }
 
-    private static List<Finding> ofItsOffers(RegisteredApplication application) {
-        Derived derived = application.derived();
-        if (derived.findings == null) {
-            List<Finding> findings = new ArrayList<>();
-            Subject subject = Subject.application(application.name());
-            for (Offer offer : application.offers()) {
-                offer.refusals().forEach(refusal -> findings.add(new Finding(subject, refusal, offer.source())));
+    /** Returns the problems of a plan. Those that are also in {@code previous} keep their date. */
+    List<Problem> find(
+            RouteAssignment assignment,
+            List<ApplicationPlanner.Planned> planned,
+            List<Finding> others,
+            List<Problem> previous) {
+        others.forEach(this::add);
+        for (ApplicationPlanner.Planned result : planned) {
+            result.offerFindings().forEach(this::add);
+            RegisteredApplication application = result.application();
+            for (String loss : assignment.losses(application.name())) {
+                Subject subject = Subject.application(application.name());
+                boolean shown = false;
+                for (Offer offer : application.offersInUse()) {
+                    shown |= addLine(offer.source(), subject + " " + loss);
+                }
+                if (shown) {
+                    add(new Finding(subject, loss));
+                }
             }
-            findings.addAll(leftOut(application));
-            unserved(application).ifPresent(findings::add);
-            findings.addAll(overruled(application));
-            derived.findings = List.copyOf(findings);
         }
-        return derived.findings;
+        Problems dated = new Problems();
+        dated.set(previous);
+        dated.set(found);
+        return dated.get();
+    }
+
+    static List<Finding> ofOffers(RegisteredApplication application) {
+        List<Finding> findings = new ArrayList<>();
+        Subject subject = Subject.application(application.name());
+        for (Offer offer : application.offers()) {
+            offer.refusals().forEach(refusal -> findings.add(new Finding(subject, refusal, offer.source())));
+        }
+        findings.addAll(leftOut(application));
+        unserved(application).ifPresent(findings::add);
+        findings.addAll(overruled(application));
+        return List.copyOf(findings);
     }
 
     /** What members offer and do not get, by handle. The lines are sent to the members. */
@@ -110,9 +110,9 @@ final class ProblemFinder {
         }
     }
 
-    private void add(Set<Problem> found, Map<String, Set<String>> lines, Finding finding, Instant now) {
+    private void add(Finding finding) {
         String source = finding.source();
-        if (source != null && !addLine(lines, source, finding.subject() + ": " + finding.message())) {
+        if (source != null && !addLine(source, finding.subject() + ": " + finding.message())) {
             return;
         }
         if (isShown(finding) && found.size() < MAX_PROBLEMS) {
@@ -132,8 +132,8 @@ final class ProblemFinder {
     }
 
     /** @return false if the member has too many problems already; there is no limit for the operator's own file */
-    private static boolean addLine(Map<String, Set<String>> lines, String source, String line) {
-        Set<String> ofSource = lines.computeIfAbsent(source, member -> new LinkedHashSet<>());
+    private boolean addLine(String source, String line) {
+        Set<String> ofSource = bySource.computeIfAbsent(source, member -> new LinkedHashSet<>());
         return (ofSource.size() < MAX_PROBLEMS_PER_MEMBER || source.equals(Offer.STATIC)) && ofSource.add(line);
     }
 
@@ -141,9 +141,9 @@ final class ProblemFinder {
      * Raw TCP ports without {@code allow}, whose clients reach the application from its own machine, and UDP ports without it that amplify. A child reports those of its own
      * backends.
      *
-     * @param auto handles of the backends that have a tunnel but are reached directly. On this machine that has the same effect
+     * <p>A backend on this machine that has a tunnel but is reached directly counts as local too.
      */
-    static List<Finding> openPorts(ProxySpec spec, Map<String, RegisteredApplication> applications, Set<String> auto) {
+    static List<Finding> openPorts(ProxySpec spec, Map<String, RegisteredApplication> applications, Sources sources) {
         List<Finding> findings = new ArrayList<>();
         for (UpstreamSpec upstream : spec.upstreams()) {
             RegisteredApplication application =
@@ -155,8 +155,11 @@ final class ProblemFinder {
             for (Offer offer : application.servingOffers()) {
                 boolean local = offer.endpoints().stream()
                         .map(InetSocketAddress::getAddress)
-                        .anyMatch(at ->
-                                TunnelAddress.is(at) || (at.isLoopbackAddress() && auto.contains(offer.source())));
+                        .anyMatch(at -> TunnelAddress.is(at)
+                                || (at.isLoopbackAddress()
+                                        && sources.get(offer.source()) instanceof MemberSource member
+                                        && !member.isAway()
+                                        && member.hasTunnel()));
                 if (local && !offer.isChild() && offer.routes().kind() == Route.Kind.TCP) {
                     findings.add(new Finding(
                             Subject.application(application.name()),
@@ -287,5 +290,60 @@ final class ProblemFinder {
     private static String called(Offer offer) {
         String endpoint = offer.terms().endpointName();
         return offer.source() + (endpoint.isEmpty() ? "" : " (" + endpoint + ")");
+    }
+
+    /** Reports the backends that have left without saying goodbye and whose applications nobody else offers. */
+    static void findMissingBackends(Sources sources, ApplicationTable applications, List<Finding> findings) {
+        Set<InetSocketAddress> needed = applications.neededEndpoints();
+        Set<String> neededSources = applications.neededSources();
+        for (MemberSource known : sources.away()) {
+            // A load balancer that is gone is listed as such.
+            if (known.away().missing() && known.isBackend() && neededSources.contains(known.handle())) {
+                // A tenant chooses its name, and must not pass for another machine.
+                String name = known.isTrusted() ? known.name() : known.handle();
+                ApplicationTable.Endpoints endpoints = applications.endpoints(known.handle());
+                List<InetSocketAddress> checked =
+                        endpoints.tcp().stream().filter(needed::contains).toList();
+                boolean unreachable = checked.isEmpty()
+                        ? endpoints.areInTunnel()
+                        : applications.unreachable().keySet().containsAll(checked);
+                findings.add(new Finding(
+                        new Subject("backend", name),
+                        unreachable
+                                ? "left the cluster without saying goodbye, and its applications cannot be reached: check"
+                                        + " whether that host runs, and start Scrimp there"
+                                : "left the cluster without saying goodbye; its applications are served as long as they"
+                                        + " answer: start its backend process again",
+                        null,
+                        problem -> problem.called(Problem.AWAY, name + " is gone")));
+            }
+        }
+    }
+
+    /** Settings for a plain name that only tenants use may be meant to protect one of them. */
+    static void findUnusedSettings(SharedConfig shared, ApplicationTable applications, List<Finding> findings) {
+        if (shared.applications().isEmpty()) {
+            return;
+        }
+        for (String name : applications.namesOf(application -> ApplicationNames.isQualified(application.name()))) {
+            String plain = UpstreamSpec.localName(name);
+            if (shared.applications().containsKey(plain)
+                    && shared.application(plain).owner().isEmpty()
+                    && !hasOwnSettings(shared, name, plain)
+                    && !applications.applications().containsKey(plain)) {
+                findings.add(new Finding(
+                        Subject.application(name),
+                        "is served without the settings of applications/" + plain + ", because the name " + plain
+                                + " is the operator's: if they are meant for this tenant, "
+                                + ApplicationNames.howToGive(name)));
+            }
+        }
+    }
+
+    /** A drain or a maintenance also makes a document, but does not take the place of filters. */
+    private static boolean hasOwnSettings(SharedConfig shared, String qualified, String plain) {
+        return shared.application(plain).settings().hasFilters()
+                ? shared.application(qualified).settings().hasFilters()
+                : shared.applications().containsKey(qualified);
     }
 }

@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.registry;
 
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,30 +25,22 @@ final class ReachabilityChecks {
 
     private static final class Check {
         private boolean needed;
-        private @Nullable Instant startedAt;
-        private @Nullable Instant unreachableSince;
+        private @Nullable Uptime startedAt;
+        private @Nullable Uptime unreachableSince;
 
         /** An endpoint that is not needed is checked only once. */
         private boolean isOpen() {
             return needed || startedAt == null;
         }
 
-        private Instant due() {
-            return startedAt == null ? Instant.EPOCH : startedAt.plus(INTERVAL);
+        private Uptime due() {
+            return startedAt == null ? Uptime.START : startedAt.plus(INTERVAL);
         }
     }
 
     private final Map<InetSocketAddress, Check> checks = new LinkedHashMap<>();
     /** No check is due before this time, because the last batch was full. */
-    private Instant resumeAt = Instant.EPOCH;
-
-    ReachabilityChecks() {}
-
-    /** A copy that knows what is unreachable. */
-    ReachabilityChecks(ReachabilityChecks original) {
-        original.checks.forEach((endpoint, check) ->
-                checks.computeIfAbsent(endpoint, first -> new Check()).unreachableSince = check.unreachableSince);
-    }
+    private Uptime resumeAt = Uptime.START;
 
     /** Adds an endpoint that is checked at least once. */
     void add(InetSocketAddress endpoint) {
@@ -61,7 +53,7 @@ final class ReachabilityChecks {
      * @param away endpoints of all away backends; what is known of others is forgotten after their first check
      * @param needed endpoints that get requests if they are reachable; checked all the time
      */
-    void follow(Set<InetSocketAddress> away, Set<InetSocketAddress> needed, Instant now) {
+    void follow(Set<InetSocketAddress> away, Set<InetSocketAddress> needed, Uptime now) {
         needed.forEach(this::add);
         checks.entrySet()
                 .removeIf(known -> known.getValue().startedAt != null
@@ -78,7 +70,7 @@ final class ReachabilityChecks {
     }
 
     /** Endpoints to check now. */
-    List<InetSocketAddress> due(Instant now) {
+    List<InetSocketAddress> due(Uptime now) {
         if (now.isBefore(resumeAt)) {
             return List.of();
         }
@@ -96,21 +88,8 @@ final class ReachabilityChecks {
         return due;
     }
 
-    /** As {@link Registry#clockSet}. All endpoints are checked again at once. */
-    void clockSet(Duration step) {
-        resumeAt = Instant.EPOCH;
-        for (Check check : checks.values()) {
-            if (check.startedAt != null) {
-                check.startedAt = Instant.EPOCH;
-            }
-            if (check.unreachableSince != null) {
-                check.unreachableSince = check.unreachableSince.plus(step);
-            }
-        }
-    }
-
     /** When {@link #due} returns the next endpoint. */
-    Optional<Instant> deadline() {
+    Optional<Uptime> deadline() {
         return checks.values().stream()
                 .filter(Check::isOpen)
                 .map(Check::due)
@@ -123,7 +102,7 @@ final class ReachabilityChecks {
      *
      * @return whether it differs from the one before
      */
-    boolean checked(InetSocketAddress endpoint, boolean reachable, Instant now) {
+    boolean checked(InetSocketAddress endpoint, boolean reachable, Uptime now) {
         Check check = checks.get(endpoint);
         if (check == null || reachable == (check.unreachableSince == null)) {
             return false;
@@ -132,12 +111,14 @@ final class ReachabilityChecks {
         return true;
     }
 
-    /** Whether the last check succeeded, or there was none yet. */
-    boolean isReachable(InetSocketAddress endpoint) {
-        return unreachableSince(endpoint).isEmpty();
-    }
-
-    Optional<Instant> unreachableSince(InetSocketAddress endpoint) {
-        return Optional.ofNullable(checks.get(endpoint)).map(check -> check.unreachableSince);
+    /** Returns the endpoints whose last check failed, each with the time since which it has been unreachable. */
+    Map<InetSocketAddress, Uptime> unreachable() {
+        Map<InetSocketAddress, Uptime> failed = new HashMap<>();
+        checks.forEach((endpoint, check) -> {
+            if (check.unreachableSince != null) {
+                failed.put(endpoint, check.unreachableSince);
+            }
+        });
+        return failed;
     }
 }

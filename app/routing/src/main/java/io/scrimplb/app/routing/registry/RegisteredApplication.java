@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -35,17 +34,25 @@ import org.jspecify.annotations.Nullable;
  * take part, and {@link FilterHolders} whose filters apply.
  *
  * <p>When the last member stops offering the application, its claims are remembered for a while.
+ *
+ * <p>An application never changes once it has been returned to a caller: every change is made on a copy. Plans therefore
+ * share their unchanged applications, and recognise them by identity.
  */
-final class RegisteredApplication {
-    /** Most applications are offered by one or two members, and there may be thousands. */
-    private static final int FEW = 2;
+final class RegisteredApplication implements Cloneable {
+    /**
+     * What a change of an application needs from the plan that is being made.
+     *
+     * @param claims receives the application's new claims
+     * @param unreachable the endpoints of away backends that refuse connections
+     */
+    record Context(ClaimTable claims, Set<InetSocketAddress> unreachable, Uptime now) {}
 
     private final String name;
-    private final ClaimTable claims;
-    /** By source, in the order of the first offer; a changed offer keeps its place. */
-    private final Map<String, Offer> offers = new LinkedHashMap<>(FEW);
 
-    private final RetainedOffers retained;
+    /** By source, in the order of the first offer; a changed offer keeps its place. */
+    private Map<String, Offer> offers = Map.of();
+
+    private RetainedOffers retained = RetainedOffers.NONE;
     /** The routes that the application asks for now, remembered ones included. */
     private Set<RouteClaim.Request> requests = Set.of();
     /** Sources that do not take part because of their join tokens. */
@@ -57,7 +64,7 @@ final class RegisteredApplication {
     /**
      * Offers whose definition was a rival until a source that was serving the application switched to it, which makes
      * it a new definition. They stay in this list until {@link ClosedPaths} has recorded the change and calls
-     * {@link #keepOut}.
+     * {@link #withRivals}.
      */
     private List<Offer> adopted = List.of();
 
@@ -72,82 +79,50 @@ final class RegisteredApplication {
     private @Nullable List<FilterSpec> lastFilters;
     private long lastSettingsBytes;
     /** When the remembered requests lost their last endpoint; null without such requests. */
-    private @Nullable Instant rememberedSince;
+    private @Nullable Uptime rememberedSince;
 
-    private final Consumer<RegisteredApplication> changed;
-    private Derived derived = new Derived();
+    /** The versions for which {@link #plan} was made; null if the offers have changed since. */
+    private @Nullable List<OfferedVersion> plannedVersions;
 
-    /** The routes that it has got; null until the next spec. */
-    private @Nullable RouteList routes;
-
-    /** @param changed gets this application after each change */
-    RegisteredApplication(
-            String name, ClaimTable claims, ReachabilityChecks reachability, Consumer<RegisteredApplication> changed) {
-        this.changed = changed;
+    RegisteredApplication(String name, Rivals rivals) {
         this.name = name;
-        this.claims = claims;
-        this.retained = new RetainedOffers(reachability);
+        this.rivals = rivals;
     }
 
-    /** A copy in a copy of the tables. */
-    RegisteredApplication copy(
-            ClaimTable otherClaims, ReachabilityChecks reachability, Consumer<RegisteredApplication> listener) {
-        RegisteredApplication copy = new RegisteredApplication(name, otherClaims, reachability, listener);
-        copy.derived = derived.copy();
-        copy.routes = routes;
-        copy.offers.putAll(offers);
-        copy.retained.copyFrom(retained);
-        copy.requests = requests;
-        copy.excluded = excluded;
-        copy.rivals = rivals;
-        copy.adopted = adopted;
-        copy.protocol = protocol;
-        copy.plan = plan;
-        copy.planIsOutdated = planIsOutdated;
-        copy.decisions = decisions;
-        copy.holders = holders;
-        copy.lastFilters = lastFilters;
-        copy.lastSettingsBytes = lastSettingsBytes;
-        copy.rememberedSince = rememberedSince;
-        return copy;
+    /** A shallow copy is sufficient, because the value of every field is immutable. */
+    private RegisteredApplication copy() {
+        try {
+            return (RegisteredApplication) clone();
+        } catch (CloneNotSupportedException e) {
+            throw new AssertionError(e);
+        }
     }
 
     String name() {
         return name;
     }
 
-    boolean isNew() {
-        return routes == null;
-    }
-
-    RouteList routes() {
-        return routes == null ? RouteList.NONE : routes;
-    }
-
-    void routes(@Nullable RouteList got) {
-        routes = got;
-        forgetDerived();
-    }
-
-    Derived derived() {
-        return derived;
-    }
-
-    void forgetDerived() {
-        derived = new Derived();
-    }
-
     /** Adds or replaces an offer. */
-    void put(Offer offer, Instant now) {
+    RegisteredApplication withOffer(Offer offer, Context context) {
         Offer before = offers.get(offer.source());
-        if (before != null && rivals.keepsOut(offer) && servingOffers().containsAll(before.byEndpoint())) {
-            adopted = Stream.concat(adopted.stream(), Stream.of(offer)).toList();
-            rivals = rivals.without(offer);
+        if (offer.equals(before)
+                && hasPlannedVersions()
+                && offers.size() == 1
+                && !isLeftover()
+                && plan.split().groups().isEmpty()) {
+            // A backend repeats all its applications when one of them changes.
+            return this;
         }
-        retained.remove(offer.source());
-        offers.put(offer.source(), sharingRoutes(offer));
-        planIsOutdated = !plan.split().groups().isEmpty();
-        settle(now);
+        RegisteredApplication next = copy();
+        if (before != null && rivals.keepsOut(offer) && servingOffers().containsAll(before.byEndpoint())) {
+            next.adopted = Stream.concat(adopted.stream(), Stream.of(offer)).toList();
+            next.rivals = rivals.without(offer);
+        }
+        next.retained = retained.without(old -> old.source().equals(offer.source()));
+        next.offers = new LinkedHashMap<>(offers);
+        next.offers.put(offer.source(), sharingRoutes(offer));
+        next.planIsOutdated = !plan.split().groups().isEmpty();
+        return next.settle(context);
     }
 
     /** Saves memory: most offers of an application have the same routes. */
@@ -165,108 +140,89 @@ final class RegisteredApplication {
      *
      * @param onPurpose then its routes are free at once, unless somebody else offers it or is only away
      */
-    void remove(String source, boolean onPurpose, Instant now) {
-        Offer gone = offers.remove(source);
+    RegisteredApplication withoutOffer(String source, boolean onPurpose, Context context) {
+        Offer gone = offers.get(source);
         if (gone == null) {
-            return;
+            return this;
         }
-        settle(now);
-        if (onPurpose && offers.isEmpty() && retained.isEmpty()) {
+        RegisteredApplication next = copy();
+        next.offers = new LinkedHashMap<>(offers);
+        next.offers.remove(source);
+        next.settle(context);
+        if (onPurpose && !next.hasOffers()) {
             // A tenant does not free what is remembered of others.
-            withdraw(request -> gone.rights().unlimited() || request.rights().equals(gone.rights()), now);
+            next.withdraw(
+                    request -> gone.rights().unlimited() || request.rights().equals(gone.rights()), context);
         }
+        return next;
     }
 
-    /** Retains the offers of backends that went away, as in {@link ApplicationTable#away}. */
-    void away(Set<String> sources, Instant now) {
-        for (Offer offer : List.copyOf(offers.values())) {
-            if (sources.contains(offer.source())) {
-                if (isInUse(offer) && !offer.endpoints().isEmpty()) {
-                    retained.add(offer);
-                }
-                offers.remove(offer.source());
+    /** Retains the offers of backends that have gone away. */
+    RegisteredApplication withAway(Set<String> sources, Context context) {
+        RegisteredApplication next = copy();
+        next.offers = new LinkedHashMap<>(offers);
+        next.offers.keySet().removeAll(sources);
+        for (Offer offer : offersInUse()) {
+            if (sources.contains(offer.source()) && !offer.endpoints().isEmpty()) {
+                next.retained = next.retained.with(offer);
             }
         }
-        settle(now);
+        return next.settle(context);
     }
 
     /** Removes the retained offer of a source, if there is one. */
-    void removeRetained(String source, Instant now) {
-        if (retained.remove(source)) {
-            settle(now);
-        }
+    RegisteredApplication withoutRetained(String source, Context context) {
+        return retained.contains(source)
+                ? withRetained(retained.without(offer -> offer.source().equals(source)), context)
+                : this;
     }
 
-    /**
-     * Takes note that an endpoint of an away backend became reachable or unreachable.
-     *
-     * @return whether the application needs that endpoint
-     */
-    boolean reachabilityChanged(InetSocketAddress endpoint, Instant now) {
-        boolean concerned =
-                retained.needed().stream().anyMatch(offer -> offer.endpoints().contains(endpoint));
-        if (concerned) {
-            settle(now);
-        }
-        return concerned;
+    /** Drops the retained offers of tenants but keeps their claims, because they are about to be submitted again. */
+    RegisteredApplication withoutRetainedTenants() {
+        RegisteredApplication next = copy();
+        next.retained = retained.without(offer -> !offer.rights().unlimited());
+        return next;
     }
 
-    /**
-     * Stops using retained offers if enough time has passed since members returned.
-     *
-     * @return whether they were needed until now
-     */
-    boolean expireRetained(Instant now) {
-        boolean ended = retained.expire(now);
-        if (ended) {
-            settle(now);
-        }
-        return ended;
-    }
-
-    /** As {@link Registry#clockSet}. */
-    void clockSet(Duration step) {
-        retained.clockSet(step);
-        if (rememberedSince != null) {
-            rememberedSince = rememberedSince.plus(step);
-        }
+    /** Replaces the retained offers, and decides again which of them are in use. */
+    RegisteredApplication withRetained(RetainedOffers others, Context context) {
+        RegisteredApplication next = copy();
+        next.retained = others;
+        return next.settle(context);
     }
 
     /** Forgets remembered requests, and retained offers unless one is in use. */
-    void forget(Instant now) {
-        if (retained.inUse().isEmpty()) {
-            retained.clear();
-        }
-        withdraw(request -> request.rank().remembered(), now);
-        settle(now);
+    RegisteredApplication withoutRemembered(Context context) {
+        RegisteredApplication next = copy();
+        next.withdraw(request -> request.rank().remembered(), context);
+        return next.withRetained(retained.inUse().isEmpty() ? RetainedOffers.NONE : retained, context);
     }
 
     /** Forgets what is remembered of members with join tokens. */
-    void forgetLimited(Instant now) {
-        withdraw(request -> request.rank() == Claimant.Rank.LIMITED_REMEMBERED, now);
-        retained.removeLimited();
-        settle(now);
+    RegisteredApplication withoutRememberedTenants(Context context) {
+        RegisteredApplication next = withoutRetainedTenants();
+        next.withdraw(request -> request.rank() == Claimant.Rank.LIMITED_REMEMBERED, context);
+        return next.settle(context);
     }
 
-    /** The same, unless a tenant offers it or is only away. */
-    void forgetLimitedIfUnused(Instant now) {
-        settle(now);
-        if (offers.isEmpty() && retained.isEmpty()) {
-            forgetLimited(now);
-        }
+    /** Returns whether any source offers the application, even one that is away. */
+    boolean hasOffers() {
+        return !offers.isEmpty() || !retained.isEmpty();
+    }
+
+    /** Returns whether it has retained offers or remembered routes, so that time and reachability affect it. */
+    boolean isLeftover() {
+        return !retained.isEmpty() || rememberedSince != null;
     }
 
     /** Heap that it takes. */
     long bytes(ApplicationCost cost) {
-        if (derived.bytes == 0) {
-            derived.bytes = isOnlyRemembered()
-                    ? rememberedBytes(cost)
-                    : cost.application()
-                            + Stream.concat(offers.values().stream(), retained.inUse().stream())
-                                    .mapToLong(cost::offer)
-                                    .sum();
-        }
-        return derived.bytes;
+        return isOnlyRemembered()
+                ? rememberedBytes(cost)
+                : cost.application()
+                        + Stream.concat(offers.values().stream(), retained.inUse().stream())
+                                .mapToLong(cost::offer)
+                                .sum();
     }
 
     /** Heap that it takes while it is only remembered. */
@@ -328,10 +284,9 @@ final class RegisteredApplication {
         return protocol;
     }
 
-    /** When the remembered requests lost their last endpoint; null without such requests. */
-    @Nullable
-    Instant rememberedSince() {
-        return rememberedSince;
+    /** Returns when its routes will have been remembered for the given time, or empty if none are remembered. */
+    Optional<Uptime> rememberedUntil(Duration time) {
+        return rememberedSince == null ? Optional.empty() : Optional.of(rememberedSince.plus(time));
     }
 
     /** Whether nothing is offered and nothing is remembered. */
@@ -351,12 +306,14 @@ final class RegisteredApplication {
     /**
      * Sets the rivals that {@link ClosedPaths} has recorded for this application's name. Their offers get no requests.
      */
-    void keepOut(Rivals next, Instant now) {
-        adopted = List.of();
-        if (!next.equals(rivals)) {
-            rivals = next;
-            settle(now);
+    RegisteredApplication withRivals(Rivals recorded, Context context) {
+        if (recorded.equals(rivals) && adopted.isEmpty()) {
+            return this;
         }
+        RegisteredApplication next = copy();
+        next.adopted = List.of();
+        next.rivals = recorded;
+        return recorded.equals(rivals) ? next : next.settle(context);
     }
 
     boolean isKeptOut(Offer offer) {
@@ -572,32 +529,41 @@ final class RegisteredApplication {
      *
      * @param settled as in {@link Rollouts#plan}
      */
-    void planVersions(Rollouts rollouts, boolean settled, Instant now) {
+    RegisteredApplication withVersionsPlanned(Rollouts rollouts, boolean settled, Instant now, Context context) {
+        RegisteredApplication next = copy();
+        next.planVersions(rollouts, settled, now, context);
+        // The list of versions is replaced whenever the application is settled again.
+        return next.plannedVersions == plannedVersions && next.decisions.equals(decisions) ? this : next;
+    }
+
+    boolean hasPlannedVersions() {
+        return plannedVersions != null;
+    }
+
+    private void planVersions(Rollouts rollouts, boolean settled, Instant now, Context context) {
         RolloutPlan before = plan;
         decisions = rollouts.state(name);
         Rivals remaining = rivals.isEmpty() ? rivals : rivals.withoutAskedFor(entries(allOffers()), decisions);
         if (!remaining.equals(rivals)) {
             rivals = remaining;
-            settle(now);
+            settle(context);
         }
-        List<OfferedVersion> versions = derived.versions;
-        if (versions == null) {
-            versions = offeredVersions();
-            derived.versions = versions;
-        }
+        List<OfferedVersion> versions = plannedVersions == null ? offeredVersions() : plannedVersions;
         plan = rollouts.plan(name, versions, settled, now);
         // The plan decides whose routes count, and whether present members replace those that are away. If these are
         // needed again, their versions change the plan once more.
         if (!plan.equals(before) || !retained.isEmpty() || planIsOutdated) {
             planIsOutdated = false;
-            settle(now);
+            settle(context);
             List<OfferedVersion> next = offeredVersions();
             if (!next.equals(versions)) {
                 plan = rollouts.plan(name, next, settled, now);
-                settle(now);
+                settle(context);
+                next = offeredVersions();
             }
+            versions = next;
         }
-        derived.planned = true;
+        plannedVersions = versions;
     }
 
     private List<OfferedVersion> offeredVersions() {
@@ -633,7 +599,12 @@ final class RegisteredApplication {
     }
 
     /** Brings protocol, participants and claims in line with the offers. */
-    private void settle(Instant now) {
+    private RegisteredApplication settle(Context context) {
+        plannedVersions = null;
+        if (offers.size() == 1) {
+            // Most applications have a single offer, and this map needs a fraction of the memory.
+            offers = Map.copyOf(offers);
+        }
         boolean trusted = offers.values().stream()
                 .anyMatch(offer -> offer.usable() && offer.rights().unlimited());
         Set<RouteClaim.Request> next = trusted ? new LinkedHashSet<>() : remembered(rank -> !rank.limited());
@@ -650,7 +621,8 @@ final class RegisteredApplication {
         if (inUse.isEmpty()) {
             next.addAll(remembered(Claimant.Rank::limited));
         }
-        retained.settle(inUse, offer -> isHeldBack(offer) || holders.isStranger(offer), now);
+        retained = retained.settled(
+                inUse, offer -> isHeldBack(offer) || holders.isStranger(offer), context.unreachable(), context.now());
         List<Offer> candidates = candidates();
         holders = holders.next(candidates, this::mayReturn);
         Optional<Offer> decisive = decisiveAmong(candidates);
@@ -677,7 +649,7 @@ final class RegisteredApplication {
                     request.rights().equals(offer.rights()) && request.routes().equals(offer.routes()));
             next.add(offer.request());
         }
-        claim(next, now);
+        claim(next, context);
         decisive.ifPresent(inForce -> {
             lastFilters = inForce.filters();
             lastSettingsBytes = availableOffers().stream()
@@ -686,6 +658,7 @@ final class RegisteredApplication {
                     .mapToLong(ApplicationCost::settings)
                     .sum();
         });
+        return this;
     }
 
     /**
@@ -715,24 +688,22 @@ final class RegisteredApplication {
         return remembered;
     }
 
-    private void withdraw(Predicate<RouteClaim.Request> which, Instant now) {
+    private void withdraw(Predicate<RouteClaim.Request> which, Context context) {
         Set<RouteClaim.Request> kept = new LinkedHashSet<>(requests);
         kept.removeIf(which);
-        claim(kept, now);
+        claim(kept, context);
     }
 
-    private void claim(Set<RouteClaim.Request> next, Instant now) {
+    private void claim(Set<RouteClaim.Request> next, Context context) {
         if (next.stream().noneMatch(request -> request.rank().remembered())) {
             rememberedSince = null;
         } else if (rememberedSince == null) {
-            rememberedSince = now;
+            rememberedSince = context.now();
         }
         if (!next.equals(requests)) {
-            claims.replace(name, requests, next);
+            context.claims().replace(name, requests, next);
             requests = next.size() == 1 ? Set.copyOf(next) : next;
         }
-        forgetDerived();
-        changed.accept(this);
     }
 
     /** The operator's protocol, else one of trusted members, else any; the present one if it is among them. */

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.proxy.spec.IdentitySpec;
 import io.scrimplb.proxy.spec.LimitSpec;
@@ -44,6 +45,17 @@ public record RegistryPolicy(
                 : Optional.empty();
     }
 
+    /** Returns the applications whose upstreams may differ under the other policy, or empty if all of them may. */
+    Optional<Set<String>> differences(RegistryPolicy other) {
+        Optional<Set<String>> judged = judgesOtherwise(other);
+        if (judged.isEmpty() || !forwarding.equals(other.forwarding)) {
+            return Optional.empty();
+        }
+        Set<String> names = Difference.keys(shared.applications(), other.shared.applications());
+        names.addAll(judged.get());
+        return Optional.of(names);
+    }
+
     /**
      * How long applications and backends are kept after they left.
      *
@@ -57,6 +69,11 @@ public record RegistryPolicy(
         /** 10 minutes, a day and a minute. */
         public static Retention defaults() {
             return new Retention(Duration.ofMinutes(10), Duration.ofDays(1), Duration.ofMinutes(1));
+        }
+
+        /** Returns how long a backend is kept after it has left the cluster. */
+        Duration afterLeaving(boolean saidGoodbye) {
+            return saidGoodbye ? restart : away;
         }
     }
 

@@ -2,155 +2,87 @@ package io.scrimplb.app.routing.registry;
 
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.Collection;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Offers of away backends for one application. A backend that died, restarts or lost its network says nothing about its
- * application, which most likely still runs. So these offers serve it while no present member offers it.
- * Versions that wait, or are a canary, do not replace them. Not thread-safe.
+ * The offers of one application whose backends are away. When a backend dies, restarts or loses its network, its
+ * application probably still runs, so these offers serve until a present member replaces them. A version that is waiting
+ * or is a canary does not replace them. Immutable.
+ *
+ * @param all one offer per source, oldest first
+ * @param needed the offers that serve if they are reachable: either all or none
+ * @param inUse the needed offers that are reachable
+ * @param end when the offers stop serving because members have returned
  */
-final class RetainedOffers {
+record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Optional<Uptime> end) {
+    static final RetainedOffers NONE = new RetainedOffers(List.of(), List.of(), List.of(), Optional.empty());
+
     /** How long they serve beside the first member that returned, so that it does not carry the load of all alone. */
     static final Duration OVERLAP = Duration.ofSeconds(3);
 
     /** Offers kept for one application; the oldest makes room. */
     static final int MAX_OFFERS = 64;
 
-    private final ReachabilityChecks reachability;
-    /** By source, the oldest first. Empty and shared for most applications. */
-    private Map<String, Offer> offers = Map.of();
-
-    private boolean needed;
-    /** When they stop serving because members have returned; null while there are none. */
-    private @Nullable Instant end;
-
-    RetainedOffers(ReachabilityChecks reachability) {
-        this.reachability = reachability;
-    }
-
-    void copyFrom(RetainedOffers original) {
-        original.offers.values().forEach(this::add);
-        needed = original.needed;
-        end = original.end;
-    }
-
-    void add(Offer offer) {
-        if (offers.isEmpty()) {
-            offers = new LinkedHashMap<>();
-        }
-        offers.put(offer.source(), offer);
-        if (offers.size() > MAX_OFFERS) {
-            Iterator<Offer> oldest = offers.values().iterator();
-            oldest.next();
-            oldest.remove();
-        }
-    }
-
     boolean isEmpty() {
-        return offers.isEmpty();
-    }
-
-    Collection<Offer> all() {
-        return offers.values();
+        return all.isEmpty();
     }
 
     boolean contains(String source) {
-        return offers.containsKey(source);
+        return all.stream().anyMatch(offer -> offer.source().equals(source));
     }
 
-    /** @return whether there was an offer of that source */
-    boolean remove(String source) {
-        return !offers.isEmpty() && offers.remove(source) != null;
+    /** Adds an offer. Call {@link #settled} afterwards. */
+    RetainedOffers with(Offer offer) {
+        List<Offer> next = new ArrayList<>(all);
+        next.add(offer);
+        return new RetainedOffers(next.subList(next.size() > MAX_OFFERS ? 1 : 0, next.size()), needed, inUse, end);
     }
 
-    void clear() {
-        offers = Map.of();
-        needed = false;
-        end = null;
+    /** Removes the matching offers. Call {@link #settled} afterwards. */
+    RetainedOffers without(Predicate<Offer> removed) {
+        return isEmpty()
+                ? this
+                : new RetainedOffers(all.stream().filter(removed.negate()).toList(), needed, inUse, end);
     }
 
-    /** Removes offers of members with join tokens. */
-    void removeLimited() {
-        if (!offers.isEmpty()) {
-            offers.values().removeIf(offer -> !offer.rights().unlimited());
-        }
+    /** Keeps the offers in reserve, in case the members that have replaced them leave too. */
+    RetainedOffers inReserve() {
+        return new RetainedOffers(all, List.of(), List.of(), Optional.empty());
     }
 
     /**
-     * Decides whether the offers are needed.
+     * Decides which offers are still valid, and whether they are needed.
      *
-     * @param present offers in use of present members
-     * @param heldBack whether an offer must not get all requests, because of its version or its filters
+     * @param present the offers of present members that are in use
+     * @param heldBack tests whether an offer must not get all requests, because of its version or its filters
      */
-    void settle(Collection<Offer> present, Predicate<Offer> heldBack, Instant now) {
-        if (offers.isEmpty()) {
-            clear();
-            return;
+    RetainedOffers settled(
+            List<Offer> present, Predicate<Offer> heldBack, Set<InetSocketAddress> unreachable, Uptime now) {
+        if (isEmpty()) {
+            return NONE;
         }
         List<Offer> successors = present.stream().filter(heldBack.negate()).toList();
-        if (!present.isEmpty()) {
-            Set<InetSocketAddress> known = new HashSet<>();
-            present.forEach(offer -> known.addAll(offer.endpoints()));
-            // The same address is the same endpoint. Members with other rights may change the application's routes,
-            // and must not get requests for routes that their tokens do not allow.
-            offers.values()
-                    .removeIf(offer -> offer.endpoints().stream().anyMatch(known::contains)
-                            || !present.stream()
-                                    .allMatch(other -> offer.routes().isAllowedBy(other.rights()))
-                            || !successors.stream()
-                                    .allMatch(other -> other.rights().equals(offer.rights())));
-        }
-        if (offers.isEmpty()) {
-            clear();
-        } else if (successors.isEmpty()) {
-            needed = true;
-            end = null;
-        } else if (needed && end == null) {
-            end = now.plus(OVERLAP);
-        }
-    }
-
-    /** @return whether the offers were needed until now */
-    boolean expire(Instant now) {
-        if (end == null || now.isBefore(end)) {
-            return false;
-        }
-        needed = false;
-        end = null;
-        return true;
-    }
-
-    /** As {@link Registry#clockSet}. */
-    void clockSet(Duration step) {
-        if (end != null) {
-            end = end.plus(step);
-        }
-    }
-
-    Optional<Instant> deadline() {
-        return Optional.ofNullable(end);
-    }
-
-    /** Offers that serve the application if they are reachable. */
-    Collection<Offer> needed() {
-        return needed ? offers.values() : List.of();
-    }
-
-    /** Offers that serve the application now. */
-    List<Offer> inUse() {
-        return needed().stream()
-                .filter(offer -> offer.endpoints().stream()
-                        .anyMatch(at -> !offer.protocol().usesTcp() || reachability.isReachable(at)))
+        Set<InetSocketAddress> known = new HashSet<>();
+        present.forEach(offer -> known.addAll(offer.endpoints()));
+        // The same address is the same endpoint. Members with other rights may change the application's routes,
+        // and must not get requests for routes that their tokens do not allow.
+        List<Offer> valid = all.stream()
+                .filter(offer -> Collections.disjoint(known, offer.endpoints())
+                        && present.stream().allMatch(other -> offer.routes().isAllowedBy(other.rights()))
+                        && successors.stream().allMatch(other -> other.rights().equals(offer.rights())))
                 .toList();
+        List<Offer> wanted = successors.isEmpty() || !needed.isEmpty() ? valid : List.of();
+        List<Offer> reachable = wanted.stream()
+                .filter(offer -> !offer.protocol().usesTcp() || !unreachable.containsAll(offer.endpoints()))
+                .toList();
+        boolean overlaps = !wanted.isEmpty() && !successors.isEmpty();
+        return new RetainedOffers(
+                valid, wanted, reachable, overlaps ? Optional.of(end.orElse(now.plus(OVERLAP))) : Optional.empty());
     }
 }

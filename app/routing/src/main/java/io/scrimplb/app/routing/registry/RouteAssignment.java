@@ -6,7 +6,6 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.PassthroughSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -120,6 +119,7 @@ final class RouteAssignment {
             Map<String, Set<ClosedPaths.Key>> obstacles,
             boolean limitedWait,
             Map<Integer, List<RouteSpec>> before) {
+        claims.unshare();
         RouteAssignment assignment = new RouteAssignment(claims, policy, tokens, obstacles, limitedWait);
         claims.ports()
                 .keySet()
@@ -200,8 +200,7 @@ final class RouteAssignment {
      *
      * @return application by host
      */
-    Map<String, String> withoutCertificate(CertificateQuota quota, Instant now) {
-        quota.restart(now);
+    Map<String, String> withoutCertificate(CertificateQuota quota) {
         Map<String, String> refused = new LinkedHashMap<>();
         for (boolean known : new boolean[] {true, false}) {
             decryptedForLimited.forEach((claimant, hosts) -> hosts.stream()

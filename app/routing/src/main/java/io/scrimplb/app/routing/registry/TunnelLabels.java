@@ -41,7 +41,7 @@ public final class TunnelLabels {
                     next.put(
                             address,
                             EndpointLabels.of(
-                                    RegisteredMember.nameIn(endpoint.member()), address, plain ? "" : endpoint.name()));
+                                    MemberSource.nameIn(endpoint.member()), address, plain ? "" : endpoint.name()));
                 }
             }
         }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfigReader;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
@@ -23,6 +25,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -42,7 +45,7 @@ class IncrementalRegistryTest {
             "{'owner': 'a.test'}");
 
     private final TestCluster keeping = new TestCluster();
-    private final TestCluster forgetting = new TestCluster();
+
     private final Map<String, Map<String, String>> documents = new TreeMap<>();
     private final Map<String, StaticBackend> statics = new TreeMap<>();
     private final List<String> members = new ArrayList<>();
@@ -57,17 +60,14 @@ class IncrementalRegistryTest {
             ProxySpec before = keeping.registry.spec();
             Consumer<TestCluster> change = random.nextBoolean() ? changeOfMembers(step) : changeOfOperators();
             change.accept(keeping);
-            change.accept(forgetting);
-            forgetting.registry.forgetDerived();
 
-            Registry actual = keeping.registry;
-            Registry expected = forgetting.registry;
+            Plan actual = keeping.registry.plan();
+            Plan expected = derivedAgain(actual, keeping.registry.rollouts());
             String at = "step " + step;
-            assertThat(actual.spec()).as(at).isEqualTo(expected.spec());
-            assertThat(actual.status()).as(at).isEqualTo(expected.status());
-            assertThat(actual.refusals()).as(at).isEqualTo(expected.refusals());
-            assertThat(actual.heapBytes()).as(at).isEqualTo(expected.heapBytes());
-            assertThat(actual.copy().spec().upstreams())
+            assertThat(results(actual)).as(at).isEqualTo(results(expected));
+            assertThat(Planner.plan(actual.sources(), actual.policy(), actual, actual.time())
+                            .spec()
+                            .upstreams())
                     .as(at)
                     .isEqualTo(expected.spec().upstreams());
             Set<String> about = Set.of(name());
@@ -75,6 +75,50 @@ class IncrementalRegistryTest {
                     .as(at)
                     .isEqualTo(RouteChanges.ofAll(before, actual.spec(), about));
         }
+    }
+
+    @Test
+    void neitherLaterEventsNorPreviewsChangeAPlan() {
+        TestCluster undisturbed = new TestCluster();
+        for (int step = 0; step < STEPS; step++) {
+            Plan plan = keeping.registry.plan();
+            List<Object> before = results(derivedAgain(plan, null));
+            assertThat(results(plan)).as("step " + step).isEqualTo(results(undisturbed.registry.plan()));
+
+            Planner.plan(Sources.NONE, plan.policy(), plan, plan.time());
+            StaticBackend rival =
+                    new StaticBackend(application(name()), List.of(new InetSocketAddress("10.5.0.9", 80)));
+            Planner.preview(plan, TestCluster.policy(List.of("a.test")), List.of(rival));
+            Consumer<TestCluster> change = random.nextBoolean() ? changeOfMembers(step) : changeOfOperators();
+            change.accept(keeping);
+            change.accept(undisturbed);
+            keeping.registry.plan();
+
+            assertThat(results(derivedAgain(plan, null))).as("step " + step).isEqualTo(before);
+        }
+    }
+
+    private static Plan derivedAgain(Plan plan, @Nullable Rollouts rollouts) {
+        return new Plan(
+                plan.sources(), plan.policy(), new ApplicationTable(plan.applications()), rollouts, null, plan.time());
+    }
+
+    /** Omits the revision and the dates of problems, which depend on the previous plan by design. */
+    private static List<Object> results(Plan plan) {
+        ProxySpec spec = plan.spec();
+        RegistryStatus status = plan.status();
+        return List.of(
+                spec.listeners(),
+                spec.routes(),
+                spec.upstreams(),
+                spec.tls(),
+                status.members(),
+                status.applications(),
+                status.ownSettings(),
+                status.problems().stream().map(Problem::identity).toList(),
+                plan.sources().all().stream().map(plan::refusalsOf).toList(),
+                plan.applications().closed().all(),
+                plan.heapBytes());
     }
 
     @Test

@@ -3,7 +3,7 @@ package io.scrimplb.app.routing.registry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.InetSocketAddress;
-import java.time.Instant;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ReachabilityChecksTest {
-    private static final Instant START = Instant.parse("2026-12-18T12:00:00Z");
+    private static final Uptime START = Uptime.START;
 
     private final ReachabilityChecks checks = new ReachabilityChecks();
 
@@ -27,9 +27,9 @@ class ReachabilityChecksTest {
         checks.follow(many, many, START);
         Set<InetSocketAddress> checked = new HashSet<>(checks.due(START));
         assertThat(checked).hasSize(ReachabilityChecks.MAX_AT_ONCE);
-        Instant next = START.plus(ReachabilityChecks.INTERVAL);
+        Uptime next = START.plus(ReachabilityChecks.INTERVAL);
         assertThat(checks.deadline()).hasValue(next);
-        assertThat(checks.due(next.minusMillis(1))).isEmpty();
+        assertThat(checks.due(next.plus(Duration.ofMillis(-1)))).isEmpty();
         checked.addAll(checks.due(next));
         assertThat(checked).isEqualTo(many);
     }
@@ -39,7 +39,7 @@ class ReachabilityChecksTest {
         Set<InetSocketAddress> many = endpoints(ReachabilityChecks.MAX_AT_ONCE + 1);
         many.forEach(checks::add);
         checks.follow(many, Set.of(), START);
-        Instant next = START.plus(ReachabilityChecks.INTERVAL);
+        Uptime next = START.plus(ReachabilityChecks.INTERVAL);
         Set<InetSocketAddress> checked = new HashSet<>(checks.due(START));
         checked.addAll(checks.due(next));
         assertThat(checked).isEqualTo(many);
@@ -53,9 +53,9 @@ class ReachabilityChecksTest {
         checks.add(endpoint);
         checks.due(START);
         assertThat(checks.checked(endpoint, false, START)).isTrue();
-        assertThat(checks.isReachable(endpoint)).isFalse();
+        assertThat(checks.unreachable()).containsKey(endpoint);
         checks.follow(Set.of(), Set.of(), START);
-        assertThat(checks.isReachable(endpoint)).isTrue();
+        assertThat(checks.unreachable()).isEmpty();
         assertThat(checks.checked(endpoint, false, START)).isFalse();
     }
 
@@ -65,9 +65,9 @@ class ReachabilityChecksTest {
         checks.add(endpoint);
         checks.due(START);
         checks.checked(endpoint, false, START);
-        Instant later = START.plusSeconds(600);
+        Uptime later = START.plus(Duration.ofSeconds(600));
         checks.follow(Set.of(endpoint), Set.of(endpoint), later);
-        assertThat(checks.unreachableSince(endpoint)).hasValue(later);
+        assertThat(checks.unreachable()).containsEntry(endpoint, later);
         assertThat(checks.due(later)).containsExactly(endpoint);
     }
 }

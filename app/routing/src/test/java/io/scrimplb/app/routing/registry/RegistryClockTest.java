@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -19,8 +21,7 @@ class RegistryClockTest {
     private final TestCluster cluster = new TestCluster();
 
     private void set(Registry registry, String step) {
-        cluster.clock.advance(Duration.parse(step));
-        registry.clockSet(Duration.parse(step));
+        cluster.stepWallClock(Duration.parse(step));
         registry.expire();
     }
 
@@ -85,5 +86,32 @@ class RegistryClockTest {
         next.expire();
 
         assertThat(next.spec().routes()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"PT72H", "-PT72H"})
+    void datesInTheStatusAndOnDiskFollowTheWallClock(String step) {
+        cluster.backend("web1", http("blog"));
+        cluster.die("web1");
+        cluster.registry.spec();
+
+        set(cluster.registry, step);
+
+        Instant now = cluster.clock.instant();
+        assertThat(cluster.registry.status().applications().get(0).forgottenAt())
+                .isEqualTo(now.plus(RegistryPolicy.Retention.defaults().rememberFor()));
+        assertThat(cluster.registry.backendsToSave().get(0).lastSeen()).isEqualTo(now);
+    }
+
+    @Test
+    void aMaintenanceEndsAtItsDateWhenTheClockIsSetForward() {
+        cluster.backend("web1", http("blog", "blog.test"));
+        Instant end = cluster.clock.instant().plus(Duration.ofHours(1));
+        cluster.decide("applications", "blog", "{'maintenance': {'until': '" + end + "'}}");
+        assertThat(cluster.upstreamAt("blog.test").filters()).hasSize(1);
+
+        set(cluster.registry, "PT1H");
+
+        assertThat(cluster.upstreamAt("blog.test").filters()).isEmpty();
     }
 }

@@ -235,7 +235,7 @@ class RegistryClusterEventsTest {
     void aMissingBackendIsAProblemUntilItReturns() {
         cluster.leaveAll();
         assertThat(cluster.problems()).isEmpty();
-        cluster.pass(MemberTable.MISSING_AFTER);
+        cluster.pass(MemberSource.MISSING_AFTER);
         assertThat(cluster.problems())
                 .hasSize(2)
                 .allMatch(problem -> problem.contains("its applications are served as long as they answer"));

@@ -82,8 +82,7 @@ final class RegistryDecisionsTest {
 
         cluster.decide("applications", "blog", "{'maintenance':{'until':'" + end + "'}}");
         assertThat(upstream().filters()).singleElement().isInstanceOf(MaintenanceSpec.class);
-        assertThat(cluster.registry.nextDeadline())
-                .contains(cluster.clock.instant().plusSeconds(60));
+        assertThat(cluster.registry.timeUntilDeadline()).contains(Duration.ofSeconds(60));
 
         cluster.pass(Duration.ofSeconds(60));
         assertThat(upstream().filters()).isEmpty();

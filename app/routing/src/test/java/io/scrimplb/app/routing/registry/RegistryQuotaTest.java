@@ -303,7 +303,7 @@ class RegistryQuotaTest {
         cluster.limited("guest", TOKEN, http("late", "late.example.com"));
         assertThat(cluster.registry.certificateHosts().keySet()).doesNotContain("late.example.com");
         // Only time has to pass.
-        assertThat(cluster.registry.nextDeadline()).isPresent();
+        assertThat(cluster.registry.timeUntilDeadline()).isPresent();
         cluster.pass(CertificateQuota.COUNTED);
         assertThat(cluster.registry.certificateHosts().keySet()).contains("late.example.com");
     }

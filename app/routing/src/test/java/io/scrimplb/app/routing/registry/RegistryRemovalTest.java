@@ -142,7 +142,7 @@ class RegistryRemovalTest {
         cluster.leave("web");
         assertThat(cluster.endpoints("site")).hasSize(1);
 
-        Registry other = TestCluster.registry(cluster.clock);
+        Registry other = cluster.restarted();
         other.adopt(cluster.registry.awayInUse());
 
         assertThat(other.spec().upstreams())

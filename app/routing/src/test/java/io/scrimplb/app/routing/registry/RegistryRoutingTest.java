@@ -145,7 +145,7 @@ class RegistryRoutingTest {
 
         cluster.pass(Duration.ofMillis(1));
         assertThat(cluster.routes()).isEmpty();
-        assertThat(cluster.registry.nextDeadline()).isEmpty();
+        assertThat(cluster.registry.timeUntilDeadline()).isEmpty();
         assertThat(cluster.registry.status().applications()).isEmpty();
     }
 

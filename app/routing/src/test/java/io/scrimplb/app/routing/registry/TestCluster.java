@@ -28,6 +28,7 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -35,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +58,7 @@ public final class TestCluster {
 
     public final TestClock clock = new TestClock();
     public final Registry registry;
-    final ApplicationQuota quota;
+    private Duration wallClockSteps = Duration.ZERO;
     private final Map<String, Member> everSeen = new HashMap<>();
     private final Map<String, Member> present = new LinkedHashMap<>();
     private final Map<String, Long> revisions = new HashMap<>();
@@ -74,8 +76,9 @@ public final class TestCluster {
     }
 
     TestCluster(List<String> allowedDomains, ApplicationQuota quota) {
-        this.quota = quota;
-        registry = new Registry(policy(allowedDomains), clock, NO_CERTIFICATES, () -> hostAddresses, quota);
+
+        registry = new Registry(
+                policy(allowedDomains), clock, this::nanoTime, NO_CERTIFICATES, () -> hostAddresses, quota);
         self = member("lb", Role.LOAD_BALANCER);
         present.put("lb", self);
         see();
@@ -194,14 +197,20 @@ public final class TestCluster {
     }
 
     /** A registry without members. */
-    public static Registry registry(Clock clock) {
-        return new Registry(policy(List.of()), clock, NO_CERTIFICATES, Set::of, new ApplicationQuota(HEAP, 2));
+    public static Registry registry(Clock clock, LongSupplier nanoTime) {
+        return new Registry(
+                policy(List.of()), clock, nanoTime, NO_CERTIFICATES, Set::of, new ApplicationQuota(HEAP, 2));
     }
 
     /** The registry of a load balancer that has just started. */
     Registry restarted() {
         return new Registry(
-                policy(List.of()), clock, NO_CERTIFICATES, () -> hostAddresses, new ApplicationQuota(HEAP, 2));
+                policy(List.of()),
+                clock,
+                this::nanoTime,
+                NO_CERTIFICATES,
+                () -> hostAddresses,
+                new ApplicationQuota(HEAP, 2));
     }
 
     void announceTo(Registry other, String name, Claims claims, Application... applications) {
@@ -319,6 +328,18 @@ public final class TestCluster {
     /** The members that get those requests. */
     public List<String> membersAt(String host) {
         return endpoints(upstreamAt(host).name());
+    }
+
+    /** Sets the wall clock, as NTP would. The monotonic clock does not move. */
+    void stepWallClock(Duration step) {
+        clock.advance(step);
+        wallClockSteps = wallClockSteps.plus(step);
+    }
+
+    private long nanoTime() {
+        return Duration.between(Instant.EPOCH, clock.instant())
+                .minus(wallClockSteps)
+                .toNanos();
     }
 
     public void pass(Duration time) {

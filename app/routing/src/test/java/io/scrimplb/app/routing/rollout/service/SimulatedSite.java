@@ -28,7 +28,6 @@ import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.SplitSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -136,7 +135,7 @@ final class SimulatedSite {
         private final RolloutService rollouts;
         final FeatureContext context = new FeatureContext();
         private Worker.Scheduled wakeUp = Worker.Scheduled.NONE;
-        private long skew;
+
         private boolean joined;
 
         /** Versions that have refused the last connection of the proxy. */
@@ -148,9 +147,9 @@ final class SimulatedSite {
         Balancer(SimulatedFleet.Process process) {
             this.process = process;
             host = process.host;
-            skew = host.skew;
+
             control = process.worker();
-            registry = TestCluster.registry(process.clock);
+            registry = TestCluster.registry(process.clock, () -> fleet.millis() * 1_000_000);
             rollouts = new RolloutService(
                     this::change,
                     registry.rollouts(),
@@ -170,10 +169,6 @@ final class SimulatedSite {
 
         private CompletableFuture<?> change(Predicate<Registry> change) {
             return control.submit(() -> {
-                        if (skew != host.skew) {
-                            registry.clockSet(Duration.ofMillis(host.skew - skew));
-                            skew = host.skew;
-                        }
                         boolean changed = change.test(registry) | registry.expire();
                         for (InetSocketAddress endpoint : registry.endpointsToCheck()) {
                             changed |= registry.checked(endpoint, accepts(endpoint));
@@ -183,9 +178,8 @@ final class SimulatedSite {
                             observer.accept(this);
                         }
                         wakeUp.cancel();
-                        registry.nextDeadline()
-                                .ifPresent(due -> wakeUp = control.after(
-                                        Duration.between(process.clock.instant(), due), () -> change(known -> false)));
+                        registry.timeUntilDeadline()
+                                .ifPresent(due -> wakeUp = control.after(due, () -> change(known -> false)));
                         return true;
                     })
                     .whenComplete((done, failure) -> {

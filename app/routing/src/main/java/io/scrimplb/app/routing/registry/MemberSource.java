@@ -8,79 +8,91 @@ import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
-import io.scrimplb.proxy.spec.TunnelAddress;
-import java.net.InetSocketAddress;
+import java.net.InetAddress;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of the cluster, or a backend that is away, and what is known of it. Changed by {@link MemberTable} and
- * {@link Registry}.
+ * A member of the cluster, or a backend that has left it recently.
+ *
+ * @param member a member that was restored from disk counts as a backend until it is seen in a view
+ * @param absence null while the member is in the cluster
  */
-final class RegisteredMember {
+record MemberSource(
+        String handle,
+        Member member,
+        boolean self,
+        @Nullable Announcement announcement,
+        @Nullable MemberFacts facts,
+        boolean suspected,
+        @Nullable Absence absence)
+        implements Source.Announcer {
+    /** A backend that is away for longer than this is reported as a problem. A restart takes less time. */
+    static final Duration MISSING_AFTER = Duration.ofSeconds(5);
+
     private static final int ID_CHARACTERS = 8;
 
-    /** A saved one counts as a backend until it is seen. */
-    Member member;
+    /**
+     * The state of a backend that is away, whether it left the view, was restored from disk, or was reported by another
+     * load balancer. Its applications probably still run, so they are served until {@code until}.
+     *
+     * @param leftAt when this process saw the backend leave; null if it did not
+     * @param lastSeen when another process last saw the backend; null if that is unknown or this process saw it leave
+     * @param missing whether it has been away for {@link #MISSING_AFTER} without having said goodbye
+     */
+    record Absence(
+            Uptime since,
+            Uptime until,
+            @Nullable Uptime leftAt,
+            @Nullable Instant lastSeen,
+            boolean missing) {
+        Absence withPeriod(Uptime start, Duration length) {
+            return new Absence(start, start.plus(length), leftAt, lastSeen, missing);
+        }
 
-    final String handle;
-    final boolean self;
-    /** Null until it announced something. */
-    @Nullable
-    Announcement announcement;
-
-    /** What its connection proves; null before its first announcement. */
-    @Nullable
-    MemberFacts facts;
-
-    boolean suspected;
-    /** When an away backend is forgotten; null while it is present. */
-    @Nullable
-    Instant keepUntil;
-
-    /** When it was last in the cluster, maybe during an earlier run of this process; null if it still is. */
-    @Nullable
-    Instant lastSeen;
-
-    /** When the backend last went away. */
-    Instant awaySince = Instant.EPOCH;
-
-    /** Whether it is away for longer than a restart takes, without having said goodbye. */
-    boolean missing;
-
-    /** Its endpoints when it last went away. */
-    Set<InetSocketAddress> endpoints = Set.of();
-
-    /** Those of them that a connection can check. */
-    Set<InetSocketAddress> tcpEndpoints = Set.of();
-
-    RegisteredMember(Member member, boolean self, String handle) {
-        this.member = member;
-        this.self = self;
-        this.handle = handle;
+        Absence asMissing() {
+            return new Absence(since, until, leftAt, lastSeen, true);
+        }
     }
 
-    RegisteredMember copy() {
-        RegisteredMember copy = new RegisteredMember(member, self, handle);
-        copy.announcement = announcement;
-        copy.facts = facts;
-        copy.suspected = suspected;
-        copy.keepUntil = keepUntil;
-        copy.lastSeen = lastSeen;
-        copy.awaySince = awaySince;
-        copy.missing = missing;
-        copy.endpoints = endpoints;
-        copy.tcpEndpoints = tcpEndpoints;
-        return copy;
+    MemberSource withAnnouncement(Announcement next, @Nullable MemberFacts proven) {
+        return new MemberSource(handle, member, self, next, proven, suspected, absence);
     }
 
-    /** Whether it had endpoints when it last went away, and all of them in its tunnel. */
-    boolean hadOnlyTunnel() {
-        return !endpoints.isEmpty() && endpoints.stream().allMatch(endpoint -> TunnelAddress.is(endpoint.getAddress()));
+    MemberSource withPresence(Member seen, boolean isSuspected) {
+        return new MemberSource(handle, seen, self, announcement, facts, isSuspected, null);
+    }
+
+    MemberSource withAbsence(Absence next) {
+        return new MemberSource(handle, member, self, announcement, facts, false, next);
+    }
+
+    @Override
+    public @Nullable InetAddress address() {
+        return member.address().getAddress();
+    }
+
+    @Override
+    public boolean isAway() {
+        return absence != null;
+    }
+
+    /** Returns the absence of a backend that is known to be away. */
+    Absence away() {
+        return Objects.requireNonNull(absence);
+    }
+
+    /** Returns when a backend that is away will be reported as missing or, after that, be forgotten. */
+    Uptime deadline() {
+        return away().missing() || saidGoodbye()
+                ? away().until()
+                : away().since().plus(MISSING_AFTER);
     }
 
     /** What its certificate allows; null while that is not known. */
@@ -121,7 +133,7 @@ final class RegisteredMember {
     }
 
     /** Whether it has the name, the host and the rights of another backend, like the next run of the same backend. */
-    boolean isLike(RegisteredMember other) {
+    boolean isLike(MemberSource other) {
         return member.role() == other.member.role()
                 && facts != null
                 && other.facts != null
@@ -133,7 +145,7 @@ final class RegisteredMember {
     }
 
     /** Whether it offers nothing, or an application on the same port as another backend. */
-    boolean mayReplace(RegisteredMember other) {
+    boolean mayReplace(MemberSource other) {
         Set<Integer> ports = applicationPorts();
         return ports.isEmpty() || !Collections.disjoint(ports, other.applicationPorts());
     }
@@ -163,7 +175,9 @@ final class RegisteredMember {
      * Returns what has to be saved about this member for the next run. It is empty if the member has no applications or
      * is this process itself.
      */
-    Optional<SavedBackend> saved() {
+    Optional<SavedBackend> saved(Moment now) {
+        Instant lastSeen =
+                absence == null ? null : absence.leftAt() != null ? now.toDate(absence.leftAt()) : absence.lastSeen();
         return !self && hasApplications() && announcement != null && facts != null
                 ? Optional.of(new SavedBackend(
                         new Member(member.id(), member.name(), Role.BACKEND, member.address()),
@@ -204,7 +218,7 @@ final class RegisteredMember {
                 handle,
                 name(),
                 // Of a load balancer that is away, only the applications are left.
-                keepUntil == null ? member.role() : Role.BACKEND,
+                absence == null ? member.role() : Role.BACKEND,
                 AddressText.of(member.address()),
                 condition(),
                 self,
@@ -212,7 +226,7 @@ final class RegisteredMember {
     }
 
     private MemberStatus.Condition condition() {
-        if (keepUntil != null) {
+        if (isAway()) {
             return MemberStatus.Condition.AWAY;
         }
         if (suspected) {

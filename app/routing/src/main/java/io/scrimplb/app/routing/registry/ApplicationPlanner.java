@@ -1,0 +1,445 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.core.config.ApplicationSettings;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.PlainHttp;
+import io.scrimplb.app.routing.rollout.RolloutStatus;
+import io.scrimplb.app.routing.rollout.Rollouts;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Branch;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.ChildSpec;
+import io.scrimplb.proxy.spec.CompressSpec;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.HealthCheckSpec;
+import io.scrimplb.proxy.spec.HealthSpec;
+import io.scrimplb.proxy.spec.HstsSpec;
+import io.scrimplb.proxy.spec.HttpListenerSpec;
+import io.scrimplb.proxy.spec.ListenerSpec;
+import io.scrimplb.proxy.spec.MaintenanceSpec;
+import io.scrimplb.proxy.spec.QueueSpec;
+import io.scrimplb.proxy.spec.RateLimitSpec;
+import io.scrimplb.proxy.spec.RewriteSpec;
+import io.scrimplb.proxy.spec.SiteSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Derives the part of a plan that concerns a single application. The results are memoised: an application is derived
+ * again only if one of its inputs differs from the previous plan, so nothing ever has to be invalidated. Immutable.
+ */
+final class ApplicationPlanner {
+
+    private static final Comparator<EndpointSpec> ENDPOINT_ORDER = Comparator.comparing(EndpointSpec::member)
+            .thenComparing(endpoint -> endpoint.address().toString());
+
+    /** The check of an application that sets {@code "health": {}}. */
+    private static final Optional<HealthCheckSpec> CONNECT = ApplicationDefaults.BUILT_IN
+            .with("{\"health\": {}}", refusal -> {})
+            .flatMap(settings -> settings.health().check());
+
+    /**
+     * The result for one application.
+     *
+     * @param upstream null if the application has no routes
+     * @param upstreamFindings what was left out of the upstream
+     * @param offerFindings what was left out of the offers
+     * @param ownSettings null if the application sets nothing
+     */
+    record Planned(
+            RegisteredApplication application,
+            @Nullable UpstreamSpec upstream,
+            List<ProblemFinder.Finding> upstreamFindings,
+            List<ProblemFinder.Finding> offerFindings,
+            ApplicationStatus status,
+            RegistryStatus.@Nullable OwnSettings ownSettings,
+            long heapBytes) {}
+
+    private final RegistryPolicy policy;
+    private final EndpointAddressRules addresses;
+    private final OperatorDecisions decisions;
+    private final Map<ListenPort, ListenerSpec> listeners;
+    private final Moment now;
+    private final Set<String> suspected = new HashSet<>();
+    private final Set<String> leaving = new HashSet<>();
+    private final Map<String, EndpointStatus.Origin> origins = new HashMap<>();
+
+    /** The inputs that all applications depend on, besides the policy. The origin of a handle never changes. */
+    private final List<Object> commonInputs;
+
+    ApplicationPlanner(
+            Sources sources,
+            PlanPolicy policy,
+            OperatorDecisions decisions,
+            Map<ListenPort, ListenerSpec> listeners,
+            Moment now) {
+        this.policy = policy.operator();
+        this.addresses = policy.addresses();
+        this.decisions = decisions;
+        this.listeners = listeners;
+        this.now = now;
+        for (MemberSource known : sources.present()) {
+            if (known.suspected()) {
+                suspected.add(known.handle());
+            }
+            if (known.saidGoodbye()) {
+                leaving.add(known.handle());
+            }
+        }
+        sources.members()
+                .forEach(known -> origins.put(known.handle(), new EndpointStatus.Origin(known.name(), "", "")));
+        commonInputs = List.of(
+                listeners,
+                suspected,
+                leaving,
+                addresses.local(),
+                decisions.members(),
+                decisions.maintenanceEnd(),
+                now.startedAt());
+    }
+
+    /** Returns the results of an earlier planner that no change of the policy or the common inputs affects. */
+    List<Planned> reusable(ApplicationPlanner other, List<Planned> results) {
+        Set<String> reconfigured = policy.differences(other.policy).orElse(null);
+        if (reconfigured == null || !commonInputs.equals(other.commonInputs)) {
+            return List.of();
+        }
+        return reconfigured.isEmpty()
+                ? results
+                : results.stream()
+                        .filter(result ->
+                                !reconfigured.contains(result.application().name()))
+                        .toList();
+    }
+
+    /**
+     * Returns the results for all applications, in the order of their names.
+     *
+     * @param rollouts null in a preview, whose status does not follow roll-outs
+     * @param memo the {@link #reusable} results of the previous plan, in the same order
+     */
+    List<Planned> planAll(
+            ApplicationTable table, AssignedRoutes assigned, @Nullable Rollouts rollouts, List<Planned> memo) {
+        List<Planned> results = new ArrayList<>(table.applications().size());
+        int index = 0;
+        for (RegisteredApplication application : table.applications().values()) {
+            String name = application.name();
+            Planned known = null;
+            while (known == null && index < memo.size()) {
+                Planned candidate = memo.get(index);
+                if (candidate.application() == application) {
+                    known = candidate;
+                } else if (candidate.application().name().compareTo(name) > 0) {
+                    break;
+                }
+                index++;
+            }
+            RouteList routes = assigned.of(name);
+            RolloutStatus rollout = rollouts == null ? RolloutStatus.NONE : rollouts.status(name);
+            if (known != null
+                    && known.status().routes() == routes
+                    && (rollouts == null
+                            || Objects.equals(rollout, known.status().rollout()))) {
+                results.add(known);
+            } else {
+                results.add(plan(application, routes, rollout, table.quota().cost()));
+            }
+        }
+        return results;
+    }
+
+    private Planned plan(
+            RegisteredApplication application, RouteList routes, RolloutStatus rollout, ApplicationCost cost) {
+        List<ProblemFinder.Finding> findings = new ArrayList<>();
+        UpstreamSpec upstream = routes.isEmpty() ? null : upstream(application, routes.hosts(), findings);
+        Offer decisive = application.decisiveOffer().orElse(null);
+        String written = decisive == null ? null : decisive.terms().written();
+        return new Planned(
+                application,
+                upstream,
+                List.copyOf(findings),
+                ProblemFinder.ofOffers(application),
+                status(application, routes, rollout),
+                decisive == null || written == null ? null : new RegistryStatus.OwnSettings(decisive.source(), written),
+                application.bytes(cost));
+    }
+
+    private ApplicationStatus status(RegisteredApplication application, RouteList routes, RolloutStatus rollout) {
+        List<EndpointStatus> endpoints = new ArrayList<>();
+        for (Offer offer : application.servingOffers()) {
+            String version = offer.terms().version().text();
+            String name = offer.terms().endpointName();
+            String definedIn = offer.terms().definedIn();
+            if (offer.onlyResponds()) {
+                endpoints.add(new EndpointStatus(
+                        offer.source(),
+                        EndpointStatus.RESPONDS,
+                        offer.terms().weight(),
+                        null,
+                        false,
+                        0,
+                        Map.of(),
+                        "",
+                        EndpointStatus.Origin.NONE.withDefinedIn(definedIn)));
+            }
+            for (InetSocketAddress endpoint : offer.endpoints()) {
+                endpoints.add(new EndpointStatus(
+                        offer.source(),
+                        AddressText.of(endpoint),
+                        decisions.weight(application.name(), offer, endpoint),
+                        version.isEmpty() ? null : version,
+                        suspected.contains(offer.source()) || leaving.contains(offer.source()),
+                        0,
+                        Map.of(),
+                        name.equals(Integer.toString(endpoint.getPort())) ? "" : name,
+                        origins.getOrDefault(offer.source(), EndpointStatus.Origin.NONE)
+                                .withDefinedIn(definedIn)));
+            }
+        }
+        endpoints.sort(Comparator.comparing(EndpointStatus::member).thenComparing(EndpointStatus::address));
+        ApplicationProtocol protocol = application.protocol();
+        Optional<Uptime> forgotten =
+                application.rememberedUntil(policy.retention().rememberFor());
+        return new ApplicationStatus(
+                application.name(),
+                protocol == null ? null : protocol.label(),
+                routes,
+                endpoints,
+                endpoints.isEmpty() ? forgotten.map(now::toDate).orElse(null) : null,
+                0,
+                rollout,
+                application.tenant());
+    }
+
+    /** @param hosts hosts whose HTTP requests it gets */
+    private UpstreamSpec upstream(
+            RegisteredApplication application, Set<String> hosts, List<ProblemFinder.Finding> findings) {
+
+        ApplicationProtocol protocol = Objects.requireNonNullElse(application.protocol(), ApplicationProtocol.HTTP);
+        boolean http = protocol.isHttp();
+        Optional<MaintenanceSpec> maintenance = decisions.maintenance(application.name());
+        List<EndpointSpec> endpoints = new ArrayList<>();
+        List<Offer> serving = application.servingOffers();
+        Optional<Offer> decisive = application.decisiveOffer();
+        ApplicationSettings settings = decisive.flatMap(offer -> offer.terms().settings())
+                .or(() -> policy.claims().defaults().of(application.name(), null, refusal -> {}))
+                .orElse(policy.claims().defaults().settings());
+        List<FilterSpec> inForce = application
+                .filters()
+                .orElseGet(() -> ApplicationFilters.remembered(
+                        application.lastFilters().orElse(settings.filters()), settings.filters()));
+        // A request that waits has passed the filters, so none may wait while they are not known.
+        QueueSpec queue = application.lastFilters().isPresent()
+                ? settings.queue()
+                : settings.queue().withoutWaiting();
+        HealthSpec health = health(checked(application, settings.health()), protocol);
+        double scale = weightScale(application.name(), serving);
+        for (Offer offer : serving) {
+            Branch branch = offer.terms().branch();
+            // A new release may add a check or move its path. A less trusted member cannot replace the common check.
+            Optional<HealthCheckSpec> ownCheck = offer.terms()
+                    .settings()
+                    .flatMap(own -> health(own.health(), protocol).check())
+                    .filter(own -> !offer.isChild() && !health.check().equals(Optional.of(own)))
+                    .filter(own -> settings.health().check().isEmpty()
+                            || application.mostTrusted().contains(offer));
+            for (InetSocketAddress endpoint : offer.endpoints()) {
+                ListenerSpec listener = listenerAt(ListenPort.of(endpoint.getPort(), protocol));
+                if (listener != null && addresses.isBoundAt(listener.address(), endpoint)) {
+                    // A request would loop until all connections are taken.
+                    findings.add(new ProblemFinder.Finding(
+                            Subject.application(application.name()),
+                            offer.source() + " is reached at port " + endpoint.getPort()
+                                    + " of this host, which this load balancer itself listens on; that endpoint is left"
+                                    + " out: give the application another port"));
+                    continue;
+                }
+                int weight = decisions.weight(application.name(), offer, endpoint);
+                endpoints.add(new EndpointSpec(
+                        offer.source(),
+                        endpoint,
+                        weight == 0 ? 0 : (int) Math.max(1, Math.round(scale * weight)),
+                        suspected.contains(offer.source())
+                                || (branch != null && branch.state() == Branch.State.DOUBTED),
+                        leaving.contains(offer.source()),
+                        // Connections that are not HTTP cannot get a message. They are closed at once.
+                        !http
+                                        && maintenance
+                                                .filter(spec -> spec.allowed().isEmpty())
+                                                .isPresent()
+                                ? AdminState.DISABLED
+                                : decisions.state(application.name(), offer, endpoint),
+                        offer.terms().version().text(),
+                        Optional.ofNullable(branch).map(ApplicationPlanner::child),
+                        ownCheck,
+                        offer.terms().endpointName(),
+                        offer.terms().content()));
+            }
+        }
+        endpoints.sort(ENDPOINT_ORDER);
+
+        ConnectionTerms terms = decisive.map(offer -> terms(application, offer, hosts, findings))
+                .orElse(ConnectionTerms.DEFAULT);
+        Optional<String> domain = decisive.flatMap(Offer::firstDomain);
+        List<FilterSpec> filters = new ArrayList<>(inForce);
+        filters.removeIf(PlainHttp.WANTED::equals);
+        if (http) {
+            maintenance.ifPresent(spec -> filters.add(afterAccessControl(filters), spec));
+        } else {
+            // Those of all applications are meant for HTTP. But without "allow" and "deny", everybody would reach the
+            // application.
+            // Undecrypted TLS keeps "auth" too, or a tenant could skip it by changing the protocol of its site.
+            // The proxy refuses to serve one that has other filters left.
+            policy.claims().defaults().settings().filters().stream()
+                    .filter(common ->
+                            !common.judgesConnections() || (protocol.takesWholePort() && AuthSpec.isAuth(common)))
+                    .forEach(filters::remove);
+            maintenance
+                    .filter(spec -> !spec.allowed().isEmpty())
+                    .ifPresent(spec -> filters.add(0, new AllowSpec(spec.allowed())));
+        }
+        terms.hsts().ifPresent(filters::add);
+        filters.replaceAll(filter -> filter.map(each -> boundTo(application, each)));
+        return new UpstreamSpec(
+                application.name(),
+                settings.balance(),
+                endpoints,
+                terms.toSpec(protocol, domain),
+                health.with(decisive.map(offer -> site(offer.routes())).orElse(SiteSpec.UNKNOWN))
+                        .with(decisive.map(offer -> TenantTimeouts.allowed(application.name(), offer, policy, findings))
+                                .orElse(health.timeouts())),
+                queue,
+                filters,
+                application.plan().split());
+    }
+
+    /** With HTTP/3, an https listener also has the UDP port. */
+    private @Nullable ListenerSpec listenerAt(ListenPort port) {
+        return policy.claims().tls().http3()
+                        && listeners.get(ListenPort.tcp(port.number())) instanceof HttpListenerSpec http
+                        && http.tls()
+                ? http
+                : listeners.get(port);
+    }
+
+    /** Adds what a filter has to know of its application. */
+    private static FilterSpec boundTo(RegisteredApplication application, FilterSpec filter) {
+        if (filter instanceof CompressSpec compress) {
+            return compress.of(application.tenant());
+        }
+        if (filter instanceof RewriteSpec rewrite) {
+            return rewrite.orWith(application.paths());
+        }
+        return filter instanceof RateLimitSpec limit ? limit.of(application.tenant()) : filter;
+    }
+
+    private SiteSpec site(RouteSet routes) {
+        boolean secure = listeners.get(routes.listenPort()) instanceof HttpListenerSpec http && http.tls();
+        return new SiteSpec(checkedHost(routes.hosts()), routes.port(), secure);
+    }
+
+    /** The first exact domain, or else a name that the first wildcard covers. */
+    static Optional<String> checkedHost(Collection<String> domains) {
+        return domains.stream()
+                .filter(host -> !host.startsWith("*") && !host.startsWith("["))
+                .findFirst()
+                .or(() -> domains.stream()
+                        .filter(host -> host.startsWith("*."))
+                        .findFirst()
+                        .map(host -> "www" + host.substring(1)));
+    }
+
+    private static ChildSpec child(Branch branch) {
+        return new ChildSpec(branch.endpoints(), branch.path().size(), branch.state() != Branch.State.STOPPED);
+    }
+
+    /** The weights of children are sums. All weights shrink alike until the largest one is in the proxy's range. */
+    private double weightScale(String application, List<Offer> serving) {
+        int largest = OfferValidator.MAX_WEIGHT;
+        for (Offer offer : serving) {
+            if (offer.isChild() && !offer.endpoints().isEmpty()) {
+                largest = Math.max(
+                        largest,
+                        decisions.weight(application, offer, offer.endpoints().get(0)));
+            }
+        }
+        return (double) OfferValidator.MAX_WEIGHT / largest;
+    }
+
+    /** Only checks notice that a server without a backend process has stopped. */
+    private static HealthSpec checked(RegisteredApplication application, HealthSpec wanted) {
+        boolean needed = wanted.check().isEmpty()
+                && application.offersInUse().stream().anyMatch(offer -> LeasedEndpoint.isId(offer.source()));
+        return needed ? wanted.with(CONNECT) : wanted;
+    }
+
+    /** Applications that do not speak HTTP with the load balancer get checks without a request, and those by UDP get none. */
+    static HealthSpec health(HealthSpec wanted, ApplicationProtocol protocol) {
+        return wanted.with(wanted.check()
+                .filter(check -> protocol.usesTcp())
+                .map(check -> new HealthCheckSpec(
+                        check.path().filter(path -> protocol.isHttp()),
+                        check.host(),
+                        check.expectedStatus(),
+                        check.interval(),
+                        check.timeout(),
+                        check.up(),
+                        check.down())));
+    }
+
+    /**
+     * The HSTS header's {@code includeSubDomains} affects all names below a domain. So only the operator and members
+     * that may claim all of these names can set it. Not allowed with {@code *}, which would affect every domain.
+     */
+    private ConnectionTerms terms(
+            RegisteredApplication application,
+            Offer decisive,
+            Set<String> hosts,
+            List<ProblemFinder.Finding> findings) {
+        ConnectionTerms terms = decisive.terms().connection();
+        if (decisive.isStatic()
+                || terms.hsts().filter(HstsSpec::includeSubDomains).isEmpty()
+                || (!hosts.isEmpty() && hosts.stream().allMatch(host -> mayClaimBelow(host, decisive)))) {
+            return terms;
+        }
+        findings.add(new ProblemFinder.Finding(
+                Subject.application(application.name()),
+                decisive.source()
+                        + " sets include-subdomains of hsts but may not claim all names below the application's"
+                        + " domains, so the header is sent without it"));
+        return terms.withoutSubdomains();
+    }
+
+    private boolean mayClaimBelow(String host, Offer offer) {
+        String below = host.startsWith("*.") ? host : "*." + host;
+        return !host.equals(Claims.ANY_DOMAIN)
+                && policy.claims().allowsDomain(below)
+                && offer.rights().allowsDomain(below);
+    }
+
+    /** Returns the index after the last filter that controls access. Only clients who may use an application see its maintenance page. */
+    private static int afterAccessControl(List<FilterSpec> filters) {
+        int index = filters.size();
+        while (index > 0 && filters.get(index - 1).protection() != FilterSpec.Protection.ACCESS) {
+            index--;
+        }
+        return index;
+    }
+}

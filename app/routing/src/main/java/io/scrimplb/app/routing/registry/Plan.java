@@ -1,0 +1,237 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.model.application.Effects;
+import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.routing.rollout.Rollouts;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the {@link Planner} has decided: the desired state of the proxy, the status and the problems. A plan also holds
+ * its inputs and the ownership of routes, from which the next plan continues. It never changes, and any thread may read
+ * it.
+ */
+public final class Plan {
+    private final Sources sources;
+    private final PlanPolicy policy;
+    private final Moment time;
+    private final ApplicationTable applications;
+    private final AssignedRoutes routes;
+    private final OperatorDecisions decisions;
+    private final ApplicationPlanner applicationPlanner;
+    private final List<ApplicationPlanner.Planned> planned;
+    private final CertificateQuota certificateQuota;
+    private final ProxySpec spec;
+    private final Map<String, Claims> certificateHosts;
+    private final Map<String, Set<String>> refusals;
+    private final RegistryStatus status;
+    private final Optional<Uptime> deadline;
+
+    /** Computed on demand, because only a child in a tree needs it. */
+    private volatile @Nullable List<ExportedUpstream> served;
+
+    /**
+     * @param applications belongs to the plan from now on, and must not be changed any more
+     * @param previous supplies the parts that have not changed; null for the first plan
+     */
+    Plan(
+            Sources sources,
+            PlanPolicy policy,
+            ApplicationTable applications,
+            @Nullable Rollouts rollouts,
+            @Nullable Plan previous,
+            Moment now) {
+        this.sources = sources;
+        this.policy = policy;
+        this.time = now;
+        this.applications = applications;
+        Map<String, RegisteredApplication> byName = applications.applications();
+        List<ProblemFinder.Finding> findings = new ArrayList<>();
+        applications
+                .refusals()
+                .forEach((source, message) ->
+                        findings.add(new ProblemFinder.Finding(new Subject("member", source), message, source)));
+        ProblemFinder.findMissingBackends(sources, applications, findings);
+
+        routes = AssignedRoutes.assign(applications, policy, previous == null ? null : previous.routes);
+        decisions = OperatorDecisions.of(policy.operator().shared(), sources, now.wall());
+        SpecDerivation derivation = new SpecDerivation(policy.operator(), routes, applications, findings);
+        applicationPlanner = new ApplicationPlanner(sources, policy, decisions, derivation.listeners(), now);
+        List<ApplicationPlanner.Planned> memo = previous == null
+                ? List.of()
+                : applicationPlanner.reusable(previous.applicationPlanner, previous.planned);
+        planned = applicationPlanner.planAll(applications, routes, rollouts, memo);
+        ProxySpec derived = derivation.derive(upstreams(findings), byName, policy.material(), findings);
+        spec = previous == null ? withRevision(derived, 1) : previous.nextRevision(derived);
+
+        findings.addAll(ProblemFinder.openPorts(spec, byName, sources));
+        certificateQuota = previous == null ? new CertificateQuota() : previous.certificateQuota.next(now.uptime());
+        certificateHosts = findCertificateHosts(findings);
+        ProblemFinder.findUnusedSettings(policy.operator().shared(), applications, findings);
+        findings.addAll(applications.closed().findings(routes, byName, now));
+        ProblemFinder finder = new ProblemFinder(byName, now.wall());
+        List<Problem> problems = finder.find(
+                routes.assignment(), planned, findings, previous == null ? List.of() : previous.status.problems());
+        refusals = finder.bySource();
+        status = describe(problems);
+        deadline = Uptime.earliest(
+                certificateQuota.deadline(),
+                decisions.maintenanceEnd().map(now::toUptime),
+                applications.closed().nextReport(applications.leftovers(), now));
+    }
+
+    Sources sources() {
+        return sources;
+    }
+
+    PlanPolicy policy() {
+        return policy;
+    }
+
+    Moment time() {
+        return time;
+    }
+
+    ApplicationTable applications() {
+        return applications;
+    }
+
+    List<Route> routesOf(String application) {
+        return routes.of(application);
+    }
+
+    ProxySpec spec() {
+        return spec;
+    }
+
+    public RegistryStatus status() {
+        return status;
+    }
+
+    Map<String, Claims> certificateHosts() {
+        return certificateHosts;
+    }
+
+    /** Returns the reasons why a source does not get everything that it offers. */
+    List<String> refusalsOf(Source source) {
+        return List.copyOf(refusals.getOrDefault(source.handle(), Set.of()));
+    }
+
+    long heapBytes() {
+        return planned.stream().mapToLong(ApplicationPlanner.Planned::heapBytes).sum();
+    }
+
+    List<ExportedUpstream> served() {
+        if (served == null) {
+            served = ExportedUpstreams.of(
+                    spec,
+                    applications.applications(),
+                    policy.operator().claims().defaults(),
+                    decisions);
+        }
+        return served;
+    }
+
+    /**
+     * Returns when the same offers lead to another plan, because a further host may get a certificate, a maintenance ends,
+     * or a closed path has to be reported.
+     */
+    Optional<Uptime> deadline() {
+        return deadline;
+    }
+
+    /** Returns whether the deadline has passed, or the dates in this plan are wrong because the clock was set. */
+    boolean isOutdated(Moment now) {
+        return deadline.filter(now::hasReached).isPresent() || !now.startedAt().equals(time.startedAt());
+    }
+
+    /**
+     * Describes how the routes and their protection differ from those of an earlier plan.
+     *
+     * @param changed the applications that were changed on purpose
+     */
+    public Effects effectsSince(Plan before, Set<String> changed) {
+        return RouteChanges.of(before.spec, spec, changed);
+    }
+
+    private List<UpstreamSpec> upstreams(List<ProblemFinder.Finding> findings) {
+        List<UpstreamSpec> upstreams = new ArrayList<>(planned.size());
+        for (ApplicationPlanner.Planned result : planned) {
+            if (result.upstream() != null) {
+                upstreams.add(result.upstream());
+                result.upstreamFindings().forEach(findings::add);
+            }
+        }
+        return upstreams;
+    }
+
+    private RegistryStatus describe(List<Problem> problems) {
+        Set<String> needed = applications.neededSources();
+        List<MemberStatus> members = sources.members()
+                .filter(known -> !known.isAway() || needed.contains(known.handle()))
+                .map(MemberSource::status)
+                .sorted(Comparator.comparing(MemberStatus::handle))
+                .toList();
+        List<LeaseStatus> leases = sources.leases()
+                .map(lease -> LeaseStatus.of(lease.endpoint(), applications, routes, decisions, refusals))
+                .toList();
+        List<ApplicationStatus> statuses = new ArrayList<>(planned.size());
+        Map<String, RegistryStatus.OwnSettings> ownSettings = new HashMap<>();
+        for (ApplicationPlanner.Planned result : planned) {
+            statuses.add(result.status());
+            if (result.ownSettings() != null) {
+                ownSettings.put(result.application().name(), result.ownSettings());
+            }
+        }
+        return new RegistryStatus(members, statuses, leases, problems, ownSettings);
+    }
+
+    private Map<String, Claims> findCertificateHosts(List<ProblemFinder.Finding> findings) {
+        RouteAssignment assignment = routes.assignment();
+        Set<String> decrypted = SpecDerivation.terminatedHosts(spec);
+        assignment.withoutCertificate(certificateQuota).forEach((host, application) -> {
+            if (decrypted.remove(host)) {
+                findings.add(new ProblemFinder.Finding(
+                        Subject.application(application),
+                        "no certificate is ordered for " + host
+                                + ", because members with join tokens have too many names:"
+                                + " give them separate tokens, or configure a certificate file"));
+            }
+        });
+        Map<String, Claims> rights = assignment.rightsByHost();
+        rights.keySet().retainAll(decrypted);
+        // A host without a known holder has the right to nothing else.
+        decrypted.forEach(host -> rights.computeIfAbsent(host, only -> new Claims(List.of(only), List.of())));
+        return Collections.unmodifiableMap(rights);
+    }
+
+    /** Numbers the spec of the next plan. The revision grows only if anything else has changed. */
+    private ProxySpec nextRevision(ProxySpec next) {
+        return withRevision(next, spec.revision()).equals(spec) ? spec : withRevision(next, spec.revision() + 1);
+    }
+
+    private static ProxySpec withRevision(ProxySpec spec, long revision) {
+        return new ProxySpec(
+                revision,
+                spec.listeners(),
+                spec.routes(),
+                spec.upstreams(),
+                spec.tls(),
+                spec.limits(),
+                spec.timeouts(),
+                spec.trustedProxies(),
+                spec.identity());
+    }
+}

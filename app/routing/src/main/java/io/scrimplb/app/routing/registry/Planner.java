@@ -1,0 +1,356 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.app.routing.rollout.Rollouts;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.MemberFacts;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes a {@link Plan} from the sources, the policy, the previous plan and the time. It reads no clock, does no I/O
+ * and never modifies its arguments, so a preview is simply another call of {@link #plan}, on any thread. It finds out
+ * what has changed by comparing its inputs with those of the previous plan.
+ *
+ * <p>The first claim on a route wins, and a protected route stays closed even if it was offered only briefly. The
+ * planner therefore has to see every state of the sources, in order. An instance is a plan in the making: it can
+ * {@link #advance} through a burst of changes, and derives the spec only once, in {@link #finish}. An instance is not
+ * thread-safe.
+ */
+public final class Planner {
+    private final @Nullable Plan previous;
+    private final ApplicationTable applications;
+    private final Consumer<InetSocketAddress> abandoned;
+    private Sources sources;
+    private PlanPolicy policy;
+    private Moment now;
+
+    /**
+     * Starts the first plan.
+     *
+     * @param abandoned receives the TCP endpoints of backends that have left or moved to another address. Requests may still
+     *     be waiting for an answer from them
+     */
+    Planner(PlanPolicy policy, ApplicationQuota quota, Moment now, Consumer<InetSocketAddress> abandoned) {
+        this.previous = null;
+        this.applications = new ApplicationTable(policy.operator().claims(), quota);
+        this.abandoned = abandoned;
+        this.sources = Sources.NONE;
+        this.policy = policy;
+        this.now = now;
+    }
+
+    Planner(Plan previous, Consumer<InetSocketAddress> abandoned) {
+        this.previous = previous;
+        this.applications = new ApplicationTable(previous.applications());
+        this.abandoned = abandoned;
+        this.sources = previous.sources();
+        this.policy = previous.policy();
+        this.now = previous.time();
+    }
+
+    /** Returns the plan that follows {@code previous}. Roll-outs do not advance: every version keeps its role. */
+    static Plan plan(Sources sources, PlanPolicy policy, Plan previous, Moment now) {
+        return plan(sources, List.of(), policy, previous, now);
+    }
+
+    /** Returns the plan that follows {@code previous} if some closed paths are merged as well. */
+    static Plan plan(Sources sources, List<ClosedPath> merged, PlanPolicy policy, Plan previous, Moment now) {
+        Planner planner = new Planner(previous, endpoint -> {});
+        planner.advance(sources, policy, now);
+        planner.merge(merged);
+        planner.expire();
+        return planner.finish(null);
+    }
+
+    /** Returns the plan that another configuration would lead to, once members with join tokens no longer have to wait. */
+    public static Plan preview(Plan current, RegistryPolicy policy, List<StaticBackend> backends) {
+        Sources sources = current.sources().withStaticBackends(backends, true);
+        return plan(sources, current.policy().with(policy).withLimitedWait(false), current, current.time());
+    }
+
+    /** Returns the sources that were last passed in, without what has expired or has been removed since. */
+    Sources sources() {
+        return sources;
+    }
+
+    PlanPolicy policy() {
+        return policy;
+    }
+
+    ApplicationTable applications() {
+        return applications;
+    }
+
+    OfferIntake intake() {
+        return new OfferIntake(applications, sources, policy.addresses(), now.wall());
+    }
+
+    /**
+     * Moves on to the next state of the inputs. If this fails, the inputs still count as seen, so that one faulty
+     * announcement cannot block later changes.
+     *
+     * @return whether the plan may change
+     */
+    boolean advance(Sources nextSources, PlanPolicy nextPolicy, Moment time) {
+        now = time;
+        applications.setTime(time.uptime());
+        boolean changed = nextPolicy != policy && applyPolicy(nextPolicy);
+        if (nextSources != sources) {
+            applySources(nextSources);
+            changed = true;
+        }
+        return changed;
+    }
+
+    private boolean applyPolicy(PlanPolicy next) {
+        PlanPolicy before = policy;
+        policy = next;
+        ClaimPolicy claims = next.operator().claims();
+        Optional<Set<String>> affected = next.operator().judgesOtherwise(before.operator());
+        boolean renames = !next.tokens().equals(before.tokens())
+                || !claims.names().equals(before.operator().claims().names());
+        boolean affectsAll = affected.isEmpty() || renames || !next.addresses().equals(before.addresses());
+        Set<String> names = affected.orElse(Set.of());
+        if (!affectsAll && names.isEmpty()) {
+            return !next.material().equals(before.material())
+                    || next.limitedWait() != before.limitedWait()
+                    || !next.operator().differences(before.operator()).equals(affected)
+                    || !next.operator()
+                            .shared()
+                            .members()
+                            .equals(before.operator().shared().members());
+        }
+        applications.setRules(claims, next.tokens());
+        if (affected.isEmpty()) {
+            applications.claims().setPolicy(claims);
+            applications.closed().policyChanged();
+        }
+        intake().replace(sources.configuration(), name -> affected.isEmpty() || names.contains(name), Set.of());
+        if (renames) {
+            // A tenant's application is named after the hosts that it may claim, and those may have changed.
+            applications.rename(this::resubmitAll);
+        } else if (affectsAll || !sources.away().isEmpty()) {
+            resubmitAll();
+        } else {
+            // An application that was refused may fit with its new settings.
+            resubmit(source -> applications.refusals().containsKey(source)
+                    || !Collections.disjoint(applications.names(source), names));
+            useFreedRoom();
+        }
+        return true;
+    }
+
+    private void applySources(Sources next) {
+        Sources before = sources;
+        sources = next;
+        if (next.endings().containsValue(Sources.Ending.REVOKED)) {
+            revoke(before, next.endings().keySet());
+        }
+        OfferIntake intake = intake();
+        intake.replace(before.configuration(), next.configuration());
+        List<MemberSource> left = new ArrayList<>();
+        for (MemberSource backend : next.away()) {
+            if (!(before.get(backend.handle()) instanceof MemberSource old)
+                    || !Objects.equals(old.facts(), backend.facts())) {
+                intake.replace(backend);
+                left.add(backend);
+            } else if (!old.isAway()) {
+                left.add(backend);
+            }
+        }
+        retain(left);
+        for (Source source : next.all()) {
+            Source old = before.get(source.handle());
+            if (source != old && source instanceof Source.Announcer announcer && !announcer.isAway()) {
+                submit(intake, old, announcer);
+            }
+        }
+        for (Source old : before.all()) {
+            if (next.get(old.handle()) == null) {
+                applications.remove(old.handle(), next.endings().containsKey(old.handle()));
+            }
+        }
+        useFreedRoom();
+    }
+
+    private void submit(OfferIntake intake, @Nullable Source before, Source.Announcer source) {
+        if (!(before instanceof MemberSource old) || old.isAway()) {
+            intake.replace(source);
+        } else if (!Objects.equals(old.announcement(), source.announcement())
+                || !Objects.equals(old.facts(), source.facts())) {
+            Set<InetSocketAddress> oldEndpoints =
+                    applications.endpoints(source.handle()).tcp();
+            intake.replace(source);
+            Set<InetAddress> hosts = applications.endpoints(source.handle()).all().stream()
+                    .map(InetSocketAddress::getAddress)
+                    .collect(Collectors.toSet());
+            oldEndpoints.stream()
+                    .filter(endpoint -> !hosts.isEmpty() && !hosts.contains(endpoint.getAddress()))
+                    .forEach(abandoned);
+        }
+    }
+
+    /** Removes the offers of some sources without remembering their routes. Only their closed paths remain. */
+    private void revoke(Sources before, Set<String> revoked) {
+        List<String> names = new ArrayList<>(applications.namesOf(application -> !application.isOnlyRemembered()));
+        for (String handle : revoked) {
+            Source source = before.get(handle);
+            applications.remove(handle, source instanceof Source.Lease);
+            // The applications of an unreachable machine are only remembered already. A tenant's announcement is not
+            // used to
+            // find them, because it could name the applications of others.
+            if (source instanceof MemberSource member && member.isTrusted() && member.announcement() != null) {
+                member.announcement().applications().forEach(application -> names.add(application.name()));
+            }
+        }
+        names.forEach(applications::forgetIfOnlyRemembered);
+    }
+
+    private void retain(List<MemberSource> away) {
+        if (!away.isEmpty()) {
+            applications.retain(away.stream().map(Source::handle).collect(Collectors.toSet()));
+            away.forEach(
+                    backend -> applications.endpoints(backend.handle()).tcp().forEach(abandoned));
+        }
+    }
+
+    private void resubmitAll() {
+        sources.away().forEach(intake()::replace);
+        retain(sources.away());
+        resubmit(handle -> true);
+        useFreedRoom();
+    }
+
+    /** Checks the announcements of the selected sources again, unless they are away. */
+    private void resubmit(Predicate<String> handles) {
+        sources.announcers()
+                .filter(source -> !source.isAway() && handles.test(source.handle()))
+                .forEach(intake()::replace);
+    }
+
+    /** Gives freed quota to the sources that are waiting for it, and returns whether there were any. */
+    private boolean useFreedRoom() {
+        Set<String> waiting = Set.copyOf(applications.quota().waitingForRoom());
+        if (!waiting.isEmpty()) {
+            resubmit(waiting::contains);
+        }
+        return !waiting.isEmpty();
+    }
+
+    /** Merges closed paths as in {@link ClosedPaths#merge}, and returns whether any entry has changed. */
+    boolean merge(List<ClosedPath> entries) {
+        List<ClosedPath> taken = applications.closed().merge(entries, now.wall());
+        for (ClosedPath entry : taken) {
+            if (entry.removed() && entry.places().isEmpty()) {
+                forgetRemoved(entry);
+            }
+        }
+        return !taken.isEmpty();
+    }
+
+    /**
+     * Forgets everything that is remembered about a removed application, including the last offers of backends that are
+     * away.
+     */
+    private void forgetRemoved(ClosedPath entry) {
+        OfferIntake intake = intake();
+        for (MemberSource known : sources.away()) {
+            Announcement last = known.announcement();
+            MemberFacts facts = known.facts();
+            if (last != null && facts != null) {
+                List<Application> others = last.applications().stream()
+                        .filter(application -> !intake.isAbout(entry, application, facts))
+                        .toList();
+                if (others.size() < last.applications().size()) {
+                    Announcement rest = last.via(last.advertiseAddress(), others, last.tunnel());
+                    sources = sources.with(known.withAnnouncement(rest, facts));
+                    applications.removeRetained(known.handle(), entry.name());
+                }
+            }
+        }
+        RegisteredApplication application = applications.applications().get(entry.name());
+        if (application != null && application.tenant().equals(entry.rights().tenant())) {
+            applications.forgetIfOnlyRemembered(entry.name());
+        }
+    }
+
+    /** Acts on the deadlines that have passed, and returns whether the plan may change. */
+    boolean expire() {
+        Sources before = sources;
+        Set<MemberSource> gone = new LinkedHashSet<>(sources.expired(applications.quota(), now));
+        Set<String> needed = applications.neededSources();
+        for (MemberSource backend : before.away()) {
+            if (isUseless(backend, needed)) {
+                gone.add(backend);
+            } else if (now.hasReached(backend.deadline())) {
+                sources = sources.with(backend.withAbsence(backend.away().asMissing()));
+            }
+        }
+        for (MemberSource backend : gone) {
+            sources = sources.without(backend.handle(), false);
+            applications.remove(backend.handle(), false);
+        }
+        boolean changed = applications.expire(policy.retention().rememberFor(), now) | useFreedRoom();
+        return changed || sources != before || (previous != null && previous.isOutdated(now));
+    }
+
+    /**
+     * Returns whether an away backend can be forgotten early, because for some time others have served its applications
+     * or all its TCP endpoints have been unreachable. UDP endpoints cannot be checked, but those in a tunnel end with it.
+     */
+    private boolean isUseless(MemberSource backend, Set<String> needed) {
+        boolean leftLongAgo = isLongAgo(backend.away().since());
+        if (!needed.contains(backend.handle())) {
+            return leftLongAgo;
+        }
+        ApplicationTable.Endpoints endpoints = applications.endpoints(backend.handle());
+        return endpoints.tcp().isEmpty()
+                ? endpoints.all().isEmpty() || (endpoints.areInTunnel() && leftLongAgo)
+                : endpoints.tcp().stream()
+                        .allMatch(
+                                endpoint -> isLongAgo(applications.unreachable().get(endpoint)));
+    }
+
+    private boolean isLongAgo(@Nullable Uptime time) {
+        return time != null && now.hasReached(time.plus(policy.retention().rememberFor()));
+    }
+
+    /** Returns when {@link #expire} has to be called next. */
+    Optional<Uptime> nextDeadline() {
+        return Uptime.earliest(
+                sources.away().stream().map(MemberSource::deadline).min(Comparator.naturalOrder()),
+                applications.deadline(policy.retention().rememberFor()),
+                previous == null ? Optional.empty() : previous.deadline());
+    }
+
+    /**
+     * Completes the plan. The planner must not be used afterwards, unless this method has failed.
+     *
+     * @param rollouts is told the versions on offer and decides their roles; null to keep the roles of the previous plan
+     */
+    Plan finish(@Nullable Rollouts rollouts) {
+        // Plan twice. The version plan decides whose filters are in force, and therefore which offers are rivals. New
+        // rivals can in turn change the plan.
+        if (rollouts != null) {
+            applications.planVersions(rollouts, true, sources.isSettled(), now.wall());
+        }
+        applications.followRivals(now.wall());
+        if (rollouts != null) {
+            applications.planVersions(rollouts, false, sources.isSettled(), now.wall());
+        }
+        return new Plan(sources, policy, applications, rollouts, previous, now);
+    }
+}

@@ -1,0 +1,286 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberFacts;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The table of everything that offers applications. It records only what the sources have said; the {@link Planner}
+ * decides what they get. Immutable: a change returns a new table that shares the unchanged rows, or the same table if
+ * nothing has changed.
+ */
+final class Sources {
+    /** Maximum number of backends that are kept while they are away. The oldest is dropped first. */
+    static final int MAX_AWAY = 1_000;
+
+    static final Sources NONE = new Sources(Map.of(Offer.STATIC, Source.Configuration.EMPTY), Map.of());
+
+    /** Why the offers of a source have ended. Without such a reason, their routes are remembered for a while. */
+    enum Ending {
+        /** The owner has removed them. */
+        DELETED,
+        /** The credential with which they were announced is no longer valid. */
+        REVOKED
+    }
+
+    /** By handle. Members are in the order in which they joined or left. */
+    private final Map<String, Source> rows;
+
+    private final Map<String, Ending> endings;
+    private final List<MemberSource> present = new ArrayList<>();
+    private final List<MemberSource> away = new ArrayList<>();
+    private final List<Source.Lease> leases = new ArrayList<>();
+
+    private Sources(Map<String, Source> rows, Map<String, Ending> endings) {
+        this.rows = rows;
+        this.endings = endings;
+        for (Source source : rows.values()) {
+            if (source instanceof MemberSource member) {
+                (member.isAway() ? away : present).add(member);
+            } else if (source instanceof Source.Lease lease) {
+                leases.add(lease);
+            }
+        }
+    }
+
+    Collection<Source> all() {
+        return Collections.unmodifiableCollection(rows.values());
+    }
+
+    @Nullable
+    Source get(String handle) {
+        return rows.get(handle);
+    }
+
+    List<MemberSource> present() {
+        return Collections.unmodifiableList(present);
+    }
+
+    /** Returns the backends that are away, oldest first. */
+    List<MemberSource> away() {
+        return Collections.unmodifiableList(away);
+    }
+
+    Stream<MemberSource> members() {
+        return Stream.concat(away.stream(), present.stream());
+    }
+
+    @Nullable
+    MemberSource find(Member member) {
+        return members()
+                .filter(known -> known.member().id().equals(member.id()))
+                .findFirst()
+                .orElse(null);
+    }
+
+    Stream<Source.Lease> leases() {
+        return leases.stream().sorted(Comparator.comparing(Source::handle));
+    }
+
+    /** Returns the members and then the leases, in the order in which they are checked again. */
+    Stream<Source.Announcer> announcers() {
+        return Stream.concat(members(), leases());
+    }
+
+    Source.Configuration configuration() {
+        return (Source.Configuration) Objects.requireNonNull(rows.get(Offer.STATIC));
+    }
+
+    /** Returns the sources whose offers were ended deliberately by the change that produced this table. */
+    Map<String, Ending> endings() {
+        return Collections.unmodifiableMap(endings);
+    }
+
+    /** Returns whether every other member has announced its applications. */
+    boolean isSettled() {
+        return present.stream().allMatch(MemberSource::isSettled);
+    }
+
+    /** Adds a source, or replaces it in its place. */
+    Sources with(Source source) {
+        if (source.equals(rows.get(source.handle()))) {
+            return this;
+        }
+        Map<String, Source> next = new LinkedHashMap<>(rows);
+        next.put(source.handle(), source);
+        return new Sources(next, Map.of());
+    }
+
+    Sources without(String handle, boolean deleted) {
+        Map<String, Source> next = new LinkedHashMap<>(rows);
+        return next.remove(handle) == null
+                ? this
+                : new Sources(next, deleted ? Map.of(handle, Ending.DELETED) : Map.of());
+    }
+
+    /** Removes sources whose credentials were revoked. A member stays, without offers, until it leaves the view. */
+    Sources withoutRevoked(List<Source.Announcer> revoked) {
+        Map<String, Source> next = new LinkedHashMap<>(rows);
+        Map<String, Ending> ended = new LinkedHashMap<>();
+        for (Source.Announcer source : revoked) {
+            ended.put(source.handle(), Ending.REVOKED);
+            if (source instanceof MemberSource member && !member.isAway()) {
+                next.put(member.handle(), member.withAnnouncement(Announcement.NONE, member.facts()));
+            } else {
+                next.remove(source.handle());
+            }
+        }
+        return new Sources(next, ended);
+    }
+
+    Sources withStaticBackends(List<StaticBackend> backends, boolean complete) {
+        return backends.equals(configuration().backends())
+                ? this
+                : with(new Source.Configuration(
+                        List.copyOf(backends), complete, configuration().unreadable()));
+    }
+
+    /** Adds this process, which may announce its own applications before the first view. */
+    Sources withSelf(Member self) {
+        return find(self) == null ? with(newMember(self, true, rows)) : this;
+    }
+
+    /** @param changes receives the joins, leaves and suspicions, in that order */
+    Sources withView(ClusterView view, RegistryPolicy.Retention retention, Uptime now, List<MemberChange> changes) {
+        Map<String, Source> next = new LinkedHashMap<>(rows);
+        Map<String, MemberSource> unseen = new HashMap<>();
+        members().forEach(known -> unseen.put(known.member().id(), known));
+        for (Member member : view.members()) {
+            MemberSource known = unseen.remove(member.id());
+            if (known == null || known.isAway()) {
+                // A member that returns is the same process, so its last announcement is still valid.
+                MemberSource joined = known == null
+                        ? newMember(member, member.id().equals(view.self().id()), next)
+                        : known.withPresence(member, false);
+                next.remove(joined.handle());
+                next.put(joined.handle(), joined);
+                changes.add(change(joined, MemberEvent.JOIN));
+            }
+        }
+        for (MemberSource known : present) {
+            if (unseen.containsKey(known.member().id())) {
+                next.remove(known.handle());
+                if (known.hasApplications()) {
+                    Uptime until = now.plus(retention.afterLeaving(known.saidGoodbye()));
+                    next.put(known.handle(), known.withAbsence(new MemberSource.Absence(now, until, now, null, false)));
+                }
+                changes.add(change(known, MemberEvent.LEAVE));
+            }
+        }
+        for (MemberSource known : new Sources(next, Map.of()).present) {
+            boolean suspected = view.suspected().contains(known.member().id());
+            if (suspected != known.suspected()) {
+                next.put(known.handle(), known.withPresence(known.member(), suspected));
+                changes.add(change(known, suspected ? MemberEvent.SUSPECT : MemberEvent.UNSUSPECT));
+            }
+        }
+        return changes.isEmpty() ? this : new Sources(next, Map.of());
+    }
+
+    private static MemberChange change(MemberSource known, MemberEvent event) {
+        return new MemberChange(known.handle(), known.member().role(), event);
+    }
+
+    private static MemberSource newMember(Member member, boolean self, Map<String, Source> taken) {
+        String handle = MemberSource.shortHandle(member);
+        if (taken.containsKey(handle)) {
+            handle = MemberSource.longHandle(member);
+        }
+        return new MemberSource(handle, member, self, null, null, false, null);
+    }
+
+    /** Records the announcement of a member that is present, unless a newer one is known. */
+    Sources withAnnouncement(MemberSource known, Announcement announcement, MemberFacts facts) {
+        if (known.knowsNewer(announcement)) {
+            return this;
+        }
+        MemberSource next = known.withAnnouncement(announcement, facts);
+        // The facts can change after the first announcement, because a backend may start in its tunnel and only later
+        // show the address of its previous run.
+        return facts.equals(known.facts()) ? with(next) : with(next).withoutPreviousRunOf(next);
+    }
+
+    /**
+     * Removes the previous run of a backend that has restarted. Nothing is removed if several backends share the host,
+     * because it is then unclear which one has restarted, or if the new backend offers only other ports.
+     */
+    private Sources withoutPreviousRunOf(MemberSource fresh) {
+        List<MemberSource> sameHost = away.stream().filter(fresh::isLike).toList();
+        boolean replaces = sameHost.size() == 1
+                && fresh.mayReplace(sameHost.get(0))
+                && present.stream().filter(fresh::isLike).count() == 1;
+        return replaces ? without(sameHost.get(0).handle(), false) : this;
+    }
+
+    /** Records an announcement that arrived after its sender had left the view. Only a goodbye or a withdrawal counts. */
+    Sources withLateAnnouncement(
+            MemberSource known, Announcement late, RegistryPolicy.Retention retention, Uptime now) {
+        if (known.knowsNewer(late)) {
+            return this;
+        }
+        if (late.applications().isEmpty()) {
+            return without(known.handle(), false);
+        }
+        MemberSource.Absence shortened = known.away().withPeriod(now, retention.restart());
+        return late.leaving() && !known.saidGoodbye()
+                ? with(known.withAnnouncement(late, known.facts()).withAbsence(shortened))
+                : this;
+    }
+
+    /**
+     * Adds a backend that another process has seen: an earlier run of this load balancer, or another load balancer.
+     * It is ignored if it is already known, has restarted since, or has been away for too long.
+     */
+    Sources withAway(SavedBackend saved, Uptime now, Uptime until) {
+        MemberSource known = find(saved.member());
+        if (known != null) {
+            // A backend that left before it connected to this load balancer has not proved its address here.
+            boolean proves = known.isAway() && !hasAddress(known.facts()) && hasAddress(saved.facts());
+            return proves ? with(known.withAnnouncement(saved.announcement(), saved.facts())) : this;
+        }
+        MemberSource added = newMember(saved.member(), false, rows)
+                .withAnnouncement(saved.announcement(), saved.facts())
+                .withAbsence(new MemberSource.Absence(now, until, null, saved.lastSeen(), false));
+        boolean restarted = present.stream().anyMatch(fresh -> fresh.isLike(added) && fresh.mayReplace(added));
+        return restarted || !now.isBefore(until) ? this : with(added);
+    }
+
+    private static boolean hasAddress(@Nullable MemberFacts facts) {
+        return facts != null && facts.address().isPresent();
+    }
+
+    /** Returns the backends that have been away for too long or for which there is no room, latest first. */
+    List<MemberSource> expired(ApplicationQuota quota, Moment now) {
+        List<MemberSource> expired = new ArrayList<>();
+        long ofTenants = 0;
+        Map<Claims, Long> byTenant = new HashMap<>();
+        for (int count = 1; count <= away.size(); count++) {
+            MemberSource known = away.get(away.size() - count);
+            boolean fits = count <= MAX_AWAY;
+            Claims claims = known.claims();
+            if (claims != null && !claims.isOperator()) {
+                long bytes = known.bytes(quota.cost());
+                ofTenants += bytes;
+                long own = byTenant.merge(claims, bytes, Long::sum);
+                fits &= ofTenants <= quota.limitedLeftovers() && own <= quota.limitedLeftovers() / 4;
+            }
+            if (!fits || now.hasReached(known.away().until())) {
+                expired.add(known);
+            }
+        }
+        return expired;
+    }
+}
