@@ -111,4 +111,26 @@ final class EndpointFactsTest {
         waiting.configure(new HealthState.Configured(false, false, AdminState.ENABLED, false, false, true));
         assertThat(waiting.facts()).isEmpty();
     }
+
+    @Test
+    void theWorstFactDeterminesTheStandingButOnlyFailuresEndTheLiveness() {
+        assertState(Standing.FIT, Liveness.RUNNING);
+        health.configure(HealthInputs.member(true, false));
+        assertState(Standing.DOUBTED, Liveness.RUNNING);
+        health.requireCheck();
+        assertState(Standing.UNCHECKED, Liveness.RUNNING);
+        health.configure(HealthInputs.member(true, true));
+        assertState(Standing.UNCHECKED, Liveness.LEAVING);
+        health.checked(new FailedCheck("GET / answered 500", Instant.EPOCH));
+        assertState(Standing.UNHEALTHY, Liveness.DOWN);
+        health.ejection().ended(Outcome.REFUSED, 1);
+        assertState(Standing.UNREACHABLE, Liveness.DOWN);
+        health.configure(HealthInputs.administered(AdminState.DRAINING));
+        assertState(Standing.EXCLUDED, Liveness.STOPPED);
+    }
+
+    private void assertState(Standing standing, Liveness liveness) {
+        assertThat(health.standing(1)).isEqualTo(standing);
+        assertThat(health.liveness(1)).isEqualTo(liveness);
+    }
 }

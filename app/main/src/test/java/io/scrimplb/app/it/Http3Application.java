@@ -21,7 +21,7 @@ final class Http3Application implements TestEndpoint.Application {
         new Random(3).nextBytes(LARGE);
     }
 
-    /** Each permit lets one response to /stream end. */
+    /** Each permit lets one response to /stream or /trailer end. */
     final Semaphore mayEnd = new Semaphore(0);
     /** The paths of all POSTs. */
     final List<String> posts = new CopyOnWriteArrayList<>();
@@ -41,6 +41,11 @@ final class Http3Application implements TestEndpoint.Application {
 
             mayEnd.acquire();
             out.write(LARGE);
+        } else if (request.target().equals("/trailer")) {
+            out.write("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nbody\r\n"
+                    .getBytes(StandardCharsets.US_ASCII));
+            mayEnd.acquire();
+            out.write("0\r\nX-Sum: 1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
         } else if (request.target().equals("/release")) {
             mayEnd.release();
             TestEndpoint.reply(out, "released");

@@ -265,6 +265,21 @@ class Http3IT {
         }
     }
 
+    @Test
+    @Tag(Part.BROWSERS)
+    void chromiumCompletesAResponseWhoseTrailerIsLate() throws Exception {
+        start(own -> {});
+        try (Browser browser = chromium(first)) {
+            awaitHttp3(browser);
+
+            assertThat(browser.run("""
+                    const reader = (await fetch('/trailer')).body.getReader();
+                    await reader.read();
+                    await fetch('/release');
+                    return (await reader.read()).done + ' ' + await protocol('/trailer');""")).isEqualTo("true h3");
+        }
+    }
+
     /** Chromium takes a private authority for QUIC only from hosts in this list. With another port in it, nothing is forced here. */
     private Browser chromium(TestCertificateAuthority.Issued certificate) throws Exception {
         byte[] key = MessageDigest.getInstance("SHA-256")

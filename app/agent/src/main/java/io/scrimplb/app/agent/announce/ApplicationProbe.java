@@ -21,7 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects to each offered application where its requests will arrive, and logs a warning if it does not answer. For a UDP port it asks the kernel instead. Thread-safe.
+ * Connects to each offered application where its requests will arrive, and logs a warning if it does not answer. For a UDP port it
+ * asks the kernel instead. Thread-safe.
  */
 final class ApplicationProbe implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ApplicationProbe.class);
