@@ -139,8 +139,10 @@ final class CertificateSharing {
     /** Sends the hellos that are due, and stops waiting for load balancers that do not take part. */
     void tick() {
         for (String id : state.members().dueForHello(state.now())) {
+            // A load balancer without automatic certificates never answers, so resending would be wasted.
+            boolean once = state.members().nonParticipants(state.now()).contains(id);
             peers.ask(
-                    HELLO,
+                    once ? HELLO.withResendInterval(Duration.ZERO) : HELLO,
                     id,
                     hello(),
                     AcmeMembers.SYNC_TIMEOUT,

@@ -20,6 +20,7 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -296,6 +297,23 @@ class CertificateSharingTest {
 
         pass(DomainValidation.LONGEST);
         assertThat(b.state.challenges().specs()).isEmpty();
+    }
+
+    @Test
+    void onlyALoadBalancerWithTheSameAuthorityChecksAChallenge() {
+        LoadBalancer a = start();
+        LoadBalancer b = start();
+        authorityName = "another-authority";
+        LoadBalancer other = start();
+        var request = new CertificateSharing.CheckRequest(80, new SharedChallenge.Http("shop.example.com", "t", "t.x"));
+
+        var checked = a.sharing.requestCheck(b.process.id, request);
+        var refused = a.sharing.requestCheck(other.process.id, request);
+        pass(CertificateSharing.CHECK_TIMEOUT);
+
+        assertThat(checked)
+                .isCompletedWithValue(Optional.of(new PreflightCheck.Result(PreflightCheck.Outcome.OURS, "")));
+        assertThat(refused).isCompletedWithValue(Optional.empty());
     }
 
     @Test

@@ -11,7 +11,7 @@ import java.util.function.BiConsumer;
 /**
  * A replicated table in which each load balancer has one entry, its latest report about itself. A report is pushed when it changes,
  * and fetched when a peer joins and at regular intervals. Reports are neither saved nor relayed, so receiving a report proves that its sender
- * still stands by it. Except for {@link #open}, the methods must be called on the worker.
+ * still stands by it. Except for {@link #open} and {@link #close}, the methods must be called on the worker.
  */
 public final class MemberReports<V> implements TableStorage<V> {
     private final TableDefinition<V> definition;
@@ -43,6 +43,11 @@ public final class MemberReports<V> implements TableStorage<V> {
 
     public void open() {
         exchange.open(null);
+    }
+
+    /** Stops receiving, for a feature that is turned off while the process keeps running. */
+    public void close() {
+        exchange.stopReceiving();
     }
 
     public void publish(V report) {

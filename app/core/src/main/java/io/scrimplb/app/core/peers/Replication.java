@@ -1,8 +1,6 @@
 package io.scrimplb.app.core.peers;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -26,15 +24,6 @@ public record Replication(
     /** Provisional unless more than half have it. */
     public Replication(Set<String> on, Map<String, String> missing) {
         this(on, missing, on.size() <= missing.size());
-    }
-
-    /** Who has both this change and another one. */
-    public Replication and(Replication other) {
-        Map<String, String> lacking = new HashMap<>(missing);
-        lacking.putAll(other.missing);
-        Set<String> both = new HashSet<>(on);
-        both.retainAll(other.on);
-        return new Replication(both, lacking, isProvisional || other.isProvisional || both.size() <= lacking.size());
     }
 
     /** As in {@code provisional: saved on 1 of 2: lb-b is away}. */

@@ -185,6 +185,10 @@ final class TableExchange<V> {
         }
     }
 
+    void stopReceiving() {
+        List.of(definition.name(), digestQuestion.name(), pageQuestion.name()).forEach(peers::unsubscribe);
+    }
+
     void compareNow() {
         for (Member peer : others) {
             if (!running.containsKey(peer.id())) {

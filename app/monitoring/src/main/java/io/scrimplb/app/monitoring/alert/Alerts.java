@@ -279,6 +279,7 @@ public final class Alerts implements AutoCloseable {
 
     @Override
     public void close() {
+        reports.close();
         worker.close();
     }
 }
