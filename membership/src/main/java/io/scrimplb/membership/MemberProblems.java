@@ -1,5 +1,8 @@
 package io.scrimplb.membership;
 
+import io.scrimplb.seed.io.JsonBinding;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -15,7 +18,13 @@ import java.util.stream.Collectors;
 public record MemberProblems(List<Entry> problems, Map<Integer, String> targets, boolean engineOutage) {
     public static final int MAX_PROBLEMS = 20;
     public static final int MAX_TARGETS = 32;
-    public static final int MAX_MESSAGE_CHARS = 600;
+    public static final int MAX_ARGUMENTS = 8;
+
+    /** The limit for the names and values of all arguments of one problem together. */
+    public static final int MAX_ARGUMENT_CHARS = 600;
+
+    /** The limit for a code and for the name of a parameter. */
+    private static final int MAX_CODE_CHARS = 40;
 
     /** For all other texts. */
     public static final int MAX_NAME_CHARS = 200;
@@ -23,19 +32,48 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
     public static final MemberProblems NONE = new MemberProblems(List.of(), Map.of(), false);
 
     /**
-     * One problem.
+     * One problem. The receiver renders it from its own catalogue of texts.
      *
      * @param kind of what has it, such as {@code application}
      * @param name of what has it; may be empty
      * @param endpoint as {@link Application#endpointName}, if nothing listens there; else empty
      * @param error whether clients get errors or something is exposed
      */
-    public record Entry(String kind, String name, String endpoint, boolean error, String message) {
+    public record Entry(
+            String code, String kind, String name, String endpoint, boolean error, @JsonBinding.SkipInvalid Map<String, String> arguments) {
         public Entry {
+            code = printable(code, MAX_CODE_CHARS);
             kind = printable(kind, MAX_NAME_CHARS);
             name = printable(name, MAX_NAME_CHARS);
             endpoint = printable(endpoint, MAX_NAME_CHARS);
-            message = printable(message, MAX_MESSAGE_CHARS);
+            arguments = limited(arguments);
+        }
+
+        /** Divides the limit among the arguments. Short values come first, and leave their unused share to longer ones. */
+        private static Map<String, String> limited(Map<String, String> arguments) {
+            List<Map.Entry<String, String>> shortestFirst = arguments.entrySet().stream()
+                    .limit(MAX_ARGUMENTS)
+                    .sorted(Comparator.comparingInt(
+                            argument -> argument.getValue().length()))
+                    .toList();
+            Map<String, String> kept = new HashMap<>();
+            int room = MAX_ARGUMENT_CHARS;
+            int remaining = shortestFirst.size();
+            for (Map.Entry<String, String> argument : shortestFirst) {
+                String parameter = printable(argument.getKey(), MAX_CODE_CHARS);
+                String value = printable(argument.getValue(), room / remaining-- - parameter.length());
+                room -= parameter.length() + value.length();
+                kept.put(parameter, value);
+            }
+            return Map.copyOf(kept);
+        }
+
+        int chars() {
+            int chars = code.length() + kind.length() + name.length() + endpoint.length();
+            for (Map.Entry<String, String> argument : arguments.entrySet()) {
+                chars += argument.getKey().length() + argument.getValue().length();
+            }
+            return chars;
         }
     }
 
@@ -48,7 +86,7 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
                                 Map.Entry::getKey, one -> printable(one.getValue(), MAX_NAME_CHARS)));
     }
 
-    /** Cuts in the middle, because the cure is at the end. */
+    /** Cuts in the middle, because an error text usually ends with its reason. */
     private static String printable(String text, int chars) {
         String cut = text.length() > chars
                 ? text.substring(0, chars / 2) + "…" + text.substring(text.length() - chars / 2 + 1)
@@ -62,10 +100,7 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
 
     /** Characters of all its texts. */
     public int chars() {
-        return problems.stream()
-                        .mapToInt(one ->
-                                one.kind.length() + one.name.length() + one.endpoint.length() + one.message.length())
-                        .sum()
+        return problems.stream().mapToInt(Entry::chars).sum()
                 + targets.values().stream().mapToInt(String::length).sum();
     }
 }

@@ -291,7 +291,7 @@ final class CompiledSpecTest {
 
         assertThat(raw.problems())
                 .containsExactly(new SpecProblem(
-                        SpecProblem.Kind.ROUTE, "a.test/ at web to app", "the upstream does not speak HTTP", false));
+                        SpecProblem.Kind.ROUTE, "a.test/ at web to app", "the upstream does not speak HTTP"));
         assertThat(http.problems()).isEmpty();
         assertThat(http.next(speaking.apply(EndpointProtocol.RAW)).problems()).isEqualTo(raw.problems());
     }

@@ -19,7 +19,9 @@ import org.junit.jupiter.api.Test;
 final class ProblemScheduleTest {
     private final ProblemSchedule schedule = new ProblemSchedule();
     private final MemberProblems one = new MemberProblems(
-            List.of(new MemberProblems.Entry("docker", "", "", true, "is broken")), Map.of(41_234, "/srv/www"), false);
+            List.of(new MemberProblems.Entry("code", "docker", "", "", true, Map.of("error", "is broken"))),
+            Map.of(41_234, "/srv/www"),
+            false);
 
     private long sentInAnHour(long from) {
         return LongStream.range(0, 3_600)
@@ -45,7 +47,9 @@ final class ProblemScheduleTest {
         String text = "字".repeat(5_000);
         var message = new WireMessage.OwnProblems(new MemberProblems(
                 Collections.nCopies(
-                        100, new MemberProblems.Entry("application", "a".repeat(64), "b".repeat(64), true, text)),
+                        100,
+                        new MemberProblems.Entry(
+                                "code", "application", "a".repeat(64), "b".repeat(64), true, Map.of("error", text))),
                 IntStream.range(0, 100).boxed().collect(Collectors.toMap(port -> port, port -> "c".repeat(5_000))),
                 true));
         byte[] bytes = codec.encode(message);

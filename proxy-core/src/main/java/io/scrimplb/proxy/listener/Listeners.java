@@ -120,11 +120,7 @@ public final class Listeners {
                     ? openUdp(spec.address(), newUdpPort(handle))
                     : openTcp(spec, handle);
         } catch (IOException e) {
-            return new SpecProblem(
-                    SpecProblem.Kind.LISTENER,
-                    spec.name(),
-                    (spec instanceof UdpListenerSpec ? "UDP " : "") + reason(spec.address(), e),
-                    true);
+            return bindFailure(spec.name(), spec instanceof UdpListenerSpec, spec.address(), e);
         }
         Bound opened = new Bound(spec, handle, sockets);
         if (handle.forParents()) {
@@ -185,7 +181,8 @@ public final class Listeners {
                     return List.of(new SpecProblem(
                             SpecProblem.Kind.LISTENER,
                             name,
-                            "HTTP/3 is not available here, so clients use TCP: " + http3Missing + "; turn off http3"));
+                            "HTTP/3 is not available here, so clients use TCP: " + http3Missing,
+                            SpecProblem.Reason.HTTP3_UNAVAILABLE));
                 }
                 InetSocketAddress address = tcp.address().address();
                 try {
@@ -198,8 +195,7 @@ public final class Listeners {
                     tcp.handle.http3(true);
                     log.info("listening on {}/udp for HTTP/3", text(address));
                 } catch (IOException e) {
-                    problems.add(new SpecProblem(
-                            SpecProblem.Kind.LISTENER, name, "HTTP/3 is not served: UDP " + reason(address, e), true));
+                    problems.add(bindFailure(name, true, address, e));
                 }
             }
         }
@@ -405,18 +401,19 @@ public final class Listeners {
         return Map.copyOf(addresses);
     }
 
-    private static String reason(InetSocketAddress address, IOException cause) {
-        String where = text(address);
-        String said = String.valueOf(cause.getMessage());
-        String lower = said.toLowerCase(Locale.ROOT);
-        if (lower.contains("permission denied")) {
-            return "port " + where + " may not be bound: run as root, or allow it with"
-                    + " 'setcap cap_net_bind_service=+ep' on java or 'sysctl net.ipv4.ip_unprivileged_port_start=0'";
+    private static SpecProblem bindFailure(String listener, boolean udp, InetSocketAddress address, IOException cause) {
+        String error = String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT);
+        SpecProblem.Reason reason = SpecProblem.Reason.PORT_NOT_BOUND;
+        String what = " cannot be bound: " + cause.getMessage();
+        if (error.contains("permission denied")) {
+            reason = SpecProblem.Reason.PORT_NOT_PERMITTED;
+            what = " may not be bound by this user";
+        } else if (cause instanceof BindException || error.contains("in use")) {
+            reason = SpecProblem.Reason.PORT_IN_USE;
+            what = " is taken by another program";
         }
-        if (cause instanceof BindException || lower.contains("in use")) {
-            return "port " + where + " is taken by another program: stop that one or choose another port";
-        }
-        return "port " + where + " cannot be bound: " + said;
+        return new SpecProblem(
+                SpecProblem.Kind.LISTENER, listener, (udp ? "UDP port " : "port ") + text(address) + what, reason);
     }
 
     private static String text(InetSocketAddress address) {

@@ -4,10 +4,19 @@ package io.scrimplb.proxy.spec;
  * A part of a spec that was left out, or a listener that could not be opened.
  *
  * @param name tells it from others of its kind; see {@link Kind}
- * @param message the reason and what to do, in one line
- * @param bindFailure whether a port could not be bound, so that the same spec may succeed later
+ * @param message what is wrong, in one line
  */
-public record SpecProblem(Kind kind, String name, String message, boolean bindFailure) {
+public record SpecProblem(Kind kind, String name, String message, Reason reason) {
+
+    /** Why the part is not in use. */
+    public enum Reason {
+        INVALID,
+        HTTP3_UNAVAILABLE,
+        PORT_IN_USE,
+        PORT_NOT_PERMITTED,
+        /** The port could not be bound for any other reason. */
+        PORT_NOT_BOUND
+    }
     /** The part of the spec. */
     public enum Kind {
         // Named as in the spec.
@@ -43,7 +52,12 @@ public record SpecProblem(Kind kind, String name, String message, boolean bindFa
 
     /** A part that is not valid. */
     public SpecProblem(Kind kind, String name, String message) {
-        this(kind, name, message, false);
+        this(kind, name, message, Reason.INVALID);
+    }
+
+    /** Returns whether a port could not be bound, in which case the same spec may succeed later. */
+    public boolean bindFailure() {
+        return reason != Reason.INVALID && reason != Reason.HTTP3_UNAVAILABLE;
     }
 
     /** Whether it is a problem of this part. */

@@ -4,6 +4,7 @@ import io.scrimplb.app.access.abuse.Bans;
 import io.scrimplb.app.access.abuse.SharedRateLimits;
 import io.scrimplb.app.access.api.BanResources;
 import io.scrimplb.app.access.auth.AuthContext;
+import io.scrimplb.app.access.catalogue.AccessProblem;
 import io.scrimplb.app.access.cli.BanCommands;
 import io.scrimplb.app.access.cli.ConsoleCommand;
 import io.scrimplb.app.access.cli.HashPasswordCommand;
@@ -15,6 +16,7 @@ import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.process.ProblemCode;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.routing.balancer.BalancerCore;
 import io.scrimplb.app.routing.balancer.BalancerExtension;
@@ -82,5 +84,10 @@ public final class AccessModule implements FeatureModule {
         });
         // The logins stop after the proxy, because they are needed for as long as it serves clients.
         balancer.stopping().after(balancer.proxyShutdown(), console, auth);
+    }
+
+    @Override
+    public List<ProblemCode> problemCodes() {
+        return List.of(AccessProblem.values());
     }
 }

@@ -2,6 +2,7 @@ package io.scrimplb.app.access;
 
 import io.scrimplb.app.access.api.ConsoleDomain;
 import io.scrimplb.app.access.api.SessionResources;
+import io.scrimplb.app.access.catalogue.AccessProblem;
 import io.scrimplb.app.access.config.ConsoleConfig;
 import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
@@ -9,7 +10,6 @@ import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.core.feature.AdminAddress;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.store.credentials.AccessControl;
 import io.scrimplb.proxy.spec.ProxySpec;
 import java.util.List;
@@ -57,10 +57,7 @@ public final class ConsoleFeature implements Feature {
     public void open(FeatureContext context) {
         context.addResources(sessions.resources(() -> url, admin::address));
         context.addProblems(() -> config.get().isPresent() && access.keys().isEmpty()
-                ? List.of(
-                        new Problem(
-                                "console",
-                                "nobody can log in, because the cluster has no secret: set the same cluster-secret on all members ('scrimp secret' prints one)"))
+                ? List.of(AccessProblem.CONSOLE_WITHOUT_SECRET.of())
                 : List.of());
         // The registry does not know which login the console uses.
         context.onReload(() -> url.ifPresent(served -> bindAgain.run()));

@@ -6,6 +6,8 @@ import org.junit.jupiter.api.Test;
 final class AccessArchitectureTest {
     @Test
     void packagesDependOnlyOnThoseBeforeThem() {
-        new PackageTable("io.scrimplb.app.access", "config", "abuse", "auth.oidc", "auth", "api", "cli", "").check();
+        new PackageTable(
+                        "io.scrimplb.app.access", "catalogue", "config", "abuse", "auth.oidc", "auth", "api", "cli", "")
+                .check();
     }
 }

@@ -2,6 +2,7 @@ package io.scrimplb.app.acme;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.acme.config.AcmeSchema;
+import io.scrimplb.app.acme.order.AcmeProblem;
 import io.scrimplb.app.acme.order.AcmeService;
 import io.scrimplb.app.acme.order.AcmeSettings;
 import io.scrimplb.app.core.config.ConfigSection;
@@ -9,6 +10,7 @@ import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.dnsprovider.TxtStore;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.Features;
+import io.scrimplb.app.core.process.ProblemCode;
 import io.scrimplb.app.routing.balancer.BalancerCore;
 import io.scrimplb.app.routing.balancer.FeatureModule;
 import io.scrimplb.app.routing.balancer.OwnNameServers;
@@ -48,5 +50,10 @@ public final class AcmeModule implements FeatureModule {
                 .orElseThrow(
                         () -> new IllegalStateException("this build has no name server; choose a provider in acme.dns"))
                 .challenges();
+    }
+
+    @Override
+    public List<ProblemCode> problemCodes() {
+        return List.of(AcmeProblem.values());
     }
 }

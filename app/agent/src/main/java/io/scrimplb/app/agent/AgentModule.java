@@ -1,6 +1,7 @@
 package io.scrimplb.app.agent;
 
 import io.scrimplb.app.agent.announce.HostedApplications;
+import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.cli.ApplicationCommands;
 import io.scrimplb.app.agent.cli.DefinitionCommands;
 import io.scrimplb.app.agent.cli.DeployCommand;
@@ -12,6 +13,7 @@ import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.ConfigSection.Place;
 import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.process.ProblemCode;
 import io.scrimplb.app.routing.backend.BackendCore;
 import io.scrimplb.app.routing.balancer.BalancerCore;
 import io.scrimplb.app.routing.balancer.FeatureModule;
@@ -76,5 +78,10 @@ public final class AgentModule implements FeatureModule {
         balancer.opening().before(balancer.placements(), own);
         balancer.leaving().before(balancer.readiness(), Feature.onLeave(hosted.announcer()::goodbye));
         balancer.stopping().after(balancer.proxyShutdown(), hosted.local());
+    }
+
+    @Override
+    public List<ProblemCode> problemCodes() {
+        return List.of(AgentProblem.values());
     }
 }

@@ -8,6 +8,7 @@ final class AgentArchitectureTest {
     void packagesDependOnlyOnThoseBeforeThem() {
         new PackageTable(
                         "io.scrimplb.app.agent",
+                        "catalogue",
                         "config",
                         "containers.engine",
                         "containers",

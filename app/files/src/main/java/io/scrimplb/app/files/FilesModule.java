@@ -1,9 +1,12 @@
 package io.scrimplb.app.files;
 
+import io.scrimplb.app.core.process.ProblemCode;
 import io.scrimplb.app.files.server.FileServers;
+import io.scrimplb.app.files.server.FilesProblem;
 import io.scrimplb.app.routing.balancer.FeatureModule;
 import io.scrimplb.app.routing.local.DirectoryServers;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /** Static files and PHP. */
@@ -11,5 +14,10 @@ public final class FilesModule implements FeatureModule, DirectoryServers.Provid
     @Override
     public DirectoryServers open(Optional<Path> state) {
         return new FileServers(state);
+    }
+
+    @Override
+    public List<ProblemCode> problemCodes() {
+        return List.of(FilesProblem.values());
     }
 }

@@ -115,7 +115,7 @@ class PostgresStoreIT {
         Waiting.until(
                 "the copy is written", () -> Files.exists(directory.resolve("first/database-copy/documents.jsonl")));
         database.stop();
-        awaitProblem(store, "the database cannot be used");
+        awaitProblem(store, "The database cannot be used");
         assertThat(store.status().problems().toString()).contains("serves its last good copy");
         store.close();
 
@@ -142,7 +142,7 @@ class PostgresStoreIT {
 
         database.stop();
 
-        awaitProblem(store, "the database cannot be used");
+        awaitProblem(store, "The database cannot be used");
     }
 
     private static boolean isWritingTheCopy() {

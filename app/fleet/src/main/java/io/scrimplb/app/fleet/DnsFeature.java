@@ -7,6 +7,7 @@ import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.DnsConfig;
 import io.scrimplb.app.fleet.config.VirtualIpConfig;
 import io.scrimplb.app.fleet.dns.DnsService;
@@ -74,7 +75,11 @@ public final class DnsFeature implements Feature, OwnNameServers {
                 Objects.requireNonNull(service).checkPort();
             }
         } catch (IOException e) {
-            throw new StartException(StartException.Kind.PORT, String.valueOf(e.getMessage()));
+            throw new StartException(
+                    StartException.Kind.PORT,
+                    FleetProblem.DNS_PORT_NOT_BOUND
+                            .of(String.valueOf(e.getMessage()))
+                            .details());
         }
     }
 

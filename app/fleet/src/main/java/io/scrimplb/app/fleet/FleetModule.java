@@ -4,6 +4,8 @@ import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.process.ProblemCode;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.cli.OrchestratorCommand;
 import io.scrimplb.app.fleet.cli.StoreCommand;
 import io.scrimplb.app.fleet.config.DnsSchema;
@@ -154,5 +156,10 @@ public final class FleetModule implements FeatureModule {
                 balancer.proxy().traffic(),
                 balancer::isReady,
                 balancer.metrics());
+    }
+
+    @Override
+    public List<ProblemCode> problemCodes() {
+        return List.of(FleetProblem.values());
     }
 }

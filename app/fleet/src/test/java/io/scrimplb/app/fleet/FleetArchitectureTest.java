@@ -8,6 +8,7 @@ final class FleetArchitectureTest {
     void packagesDependOnlyOnThoseBeforeThem() {
         new PackageTable(
                         "io.scrimplb.app.fleet",
+                        "catalogue",
                         "config",
                         "database",
                         "dns",

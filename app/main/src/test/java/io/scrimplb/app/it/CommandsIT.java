@@ -74,21 +74,20 @@ class CommandsIT {
         Waiting.until(
                 "the first load balancer knows that one is down",
                 () -> fabric.output("one", "curl", "-s", "http://127.0.0.1:9494/api/v1/status")
-                        .contains("web:8082 accepts no connections, because nothing listens there"));
+                        .contains("Nothing is listening on web:8082"));
 
         Scrimp doctor = launch("one", "doctor").run();
 
         assertThat(doctor.awaitExit()).isEqualTo(1);
         assertThat(faults(doctor))
                 .satisfiesExactlyInAnyOrder(
-                        port -> assertThat(port)
-                                .contains("cannot reach port 443 of this machine", "Allow TCP to this port"),
+                        port -> assertThat(port).contains("cannot reach port 443:", "Allow this TCP traffic"),
                         application -> assertThat(application)
                                 .contains("shop is down", "web:8082", "start")
                                 .doesNotContain("blog"),
                         open -> assertThat(open).contains("Anybody can join the cluster", "cluster-secret"),
                         certificate -> assertThat(certificate)
-                                .contains("no certificate covers blog.test, shop.test", "add one to certificates"));
+                                .contains("No certificate covers blog.test, shop.test", "Add a certificate"));
 
         assertThat(fabric.output("one", terminal("top"))).contains("exit 0 taken True restored True", "left True");
 

@@ -12,6 +12,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.scrimplb.app.agent.containers.ScriptedEngine;
 import io.scrimplb.app.core.admin.Operator;
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.routing.balancer.ListenDefaults;
@@ -65,9 +66,6 @@ import org.junit.jupiter.api.io.TempDir;
 class ProblemsIT {
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** A busy machine causes other problems with this summary. */
-    private static final String ANY_PROBLEM = "has a problem";
-
     @RegisterExtension
     final Rig rig = new Rig();
 
@@ -98,7 +96,7 @@ class ProblemsIT {
     private record Fault(String name, String summary, String words, Step breaking, Step cure) {
         boolean isIn(JsonNode problem) {
             return problem.path("summary").asText().endsWith(summary)
-                    && problem.path("message").asText().contains(words);
+                    && sentence(problem).contains(words);
         }
     }
 
@@ -237,25 +235,25 @@ class ProblemsIT {
         fault(
                 "a static address is dead",
                 "legacy is down",
-                "start the application, or correct its port",
+                "Start the application, or correct its port",
                 legacy::close,
                 () -> restart(legacy));
         fault(
                 "one of two addresses is dead",
                 "pair works without 127.0.0.1:" + half.port(),
-                "start the application",
+                "Start the application",
                 half::close,
                 () -> restart(half));
         fault(
                 "a certificate has expired",
                 "has expired",
-                "put a valid certificate into that file",
+                "Put a valid certificate into that file",
                 () -> authority.issueFor(Duration.ofDays(-1), "a.test").write(chain, key),
                 () -> authority.issue("a.test").write(chain, key));
         fault(
                 "the file of a load balancer no longer loads",
                 "is not in force",
-                "correct the file, and run 'scrimp reload'",
+                "Correct the file and run 'scrimp reload'",
                 () -> Site.replace(file, good.replace("plain-ports", "plain-prots")),
                 () -> {
                     Site.replace(file, good);
@@ -263,8 +261,8 @@ class ProblemsIT {
                 });
         fault(
                 "the directory of the access log is gone",
-                "",
-                "create the directory",
+                "cannot write the access log",
+                "the directory exists",
                 () -> {
                     Files.move(logs, directory.resolve("old-logs"));
                     Files.writeString(logs, "");
@@ -317,7 +315,7 @@ class ProblemsIT {
         ServerSocket other = rig.closing(new ServerSocket(taken, 1, InetAddress.getLoopbackAddress()));
         fault(
                 "a listen port is in use",
-                ANY_PROBLEM,
+                "is in use",
                 "" + taken,
                 () -> Site.replace(apps.resolve("mail.scrimp.yaml"), database.replace("db", "mail") + taken),
                 other::close);
@@ -337,7 +335,7 @@ class ProblemsIT {
         fault(
                 "an application without health is dead",
                 "dead is down",
-                "web1:" + dead.port() + " accepts no connections, because nothing listens there",
+                "Nothing is listening on web1:" + dead.port(),
                 dead::close,
                 () -> restart(dead));
 
@@ -346,7 +344,7 @@ class ProblemsIT {
         fault(
                 "the directory of a site is gone",
                 "site is down",
-                "web1 " + files,
+                "web1 cannot serve " + files,
                 () -> Files.delete(files),
                 () -> Files.createDirectory(files));
 
@@ -365,7 +363,7 @@ class ProblemsIT {
         fault(
                 "an application answers with errors",
                 "Requests to flaky fail",
-                "look into its log",
+                "Check its log",
                 () -> sick = true,
                 () -> sick = false);
 
@@ -373,7 +371,7 @@ class ProblemsIT {
         fault(
                 "the last endpoint is drained",
                 "drained is down",
-                "put it back into service",
+                "Put it back into service",
                 () -> send(
                         "PUT",
                         "/api/v1/config/applications/drained",
@@ -393,15 +391,15 @@ class ProblemsIT {
                 () -> container("label", alive, "scrimp.domains"));
         fault(
                 "a container has another port",
-                unserved,
-                "correct scrimp.port",
+                "port is down",
+                "correct the label scrimp.port",
                 () -> container("port", closed, "scrimp.domains"),
                 () -> container("port", alive, "scrimp.domains"));
         container("stopping", alive, "scrimp.domains");
         fault(
                 "a container has stopped",
                 "stopping is down",
-                "start its container",
+                "The container stopping of stopping is not running",
                 () -> engine.state("stopping", "exited", "die"),
                 () -> engine.start("stopping"));
     }
@@ -438,14 +436,19 @@ class ProblemsIT {
                         .put("listen-port", port)
                         .put("application-port", alive));
         Scrimp second = web2.start();
-        fault("a machine is gone", "web2 is gone", "check", second::kill, web2::start);
-        fault("its application is gone with it", "far is down", "its machine web2 is away", () -> {}, () -> {});
+        fault("a machine is gone", "web2 is gone", "Check", second::kill, web2::start);
+        fault(
+                "its application is gone with it",
+                "far is down",
+                "The backend on web2 is not connected",
+                () -> {},
+                () -> {});
 
         Scrimp third = invited("web3", config -> {}).start();
         fault(
                 "a revoked machine still runs",
                 " cannot join",
-                "it was revoked",
+                "was revoked",
                 () -> send("POST", "/api/v1/revocations", "{\"name\": \"web3\"}"),
                 third::kill);
 
@@ -453,7 +456,7 @@ class ProblemsIT {
         fault(
                 "a join token has expired",
                 " cannot join",
-                "its join-token has expired",
+                "Its join-token expired",
                 () -> expired.add(withToken(Duration.ofDays(-1))),
                 () -> {
                     expired.get(0).close();
@@ -565,20 +568,16 @@ class ProblemsIT {
         Map<Fault, String> found = new HashMap<>();
         problems.forEach(problem -> faults.stream()
                 .filter(fault -> fault.isIn(problem))
-                .forEach(fault -> found.put(
-                        fault,
-                        problem.path("summary").asText() + ": "
-                                + problem.path("message").asText())));
+                .forEach(fault -> found.put(fault, sentence(problem))));
         return found;
     }
 
     /** The ids of the incidents about a fault that have come into a state. An alert has the words that were known first: a machine does not answer before it is gone. */
     private Set<String> alerts(Fault fault, String state) {
         boolean alone = faults.stream()
-                                .filter(other -> other.summary().endsWith(fault.summary()))
-                                .count()
-                        == 1
-                && !fault.summary().equals(ANY_PROBLEM);
+                        .filter(other -> other.summary().endsWith(fault.summary()))
+                        .count()
+                == 1;
         Set<String> ids = alerts.stream()
                 .filter(alert -> alert.path("summary")
                                 .asText()
@@ -634,5 +633,12 @@ class ProblemsIT {
         server.start();
         rig.<AutoCloseable>closing(() -> server.stop(0));
         return "http://127.0.0.1:" + server.getAddress().getPort() + "/";
+    }
+
+    private static String sentence(JsonNode problem) {
+        return Problem.sentence(
+                problem.path("summary").asText(),
+                problem.path("message").asText(),
+                problem.path("hint").asText());
     }
 }

@@ -86,14 +86,15 @@ class RestartIT {
         balancer.process().awaitLog("of web: connection refused");
         Waiting.until(
                 "it is a problem",
-                () -> problems(balancer).contains(":" + application.port() + " accepts no connections"));
+                () -> problems(balancer).contains(":" + application.port() + ".")
+                        && problems(balancer).contains("Nothing is listening"));
 
         rig.closing(TestEndpoint.at(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), application.port()),
                 (request, in, out) -> TestEndpoint.reply(out, "again")));
         Waiting.until(
                 "it is no problem any more, though nobody asks for it",
-                () -> !problems(balancer).contains("accepts no connections"));
+                () -> !problems(balancer).contains("Nothing is listening"));
     }
 
     private static String problems(Site.Balancer balancer) throws IOException {

@@ -69,7 +69,7 @@ class SharedConfigurationIT {
         Waiting.until(
                 "the status names it",
                 () -> fabric.output("one", "curl", "-s", "http://127.0.0.1:9494/api/v1/status")
-                        .contains("applications/blog got two values for one key"));
+                        .contains("Two changes to applications/blog are in conflict"));
         JsonNode loser = conflicts("one").get(0);
         assertThat(loser.path("changes").toString()).isEqualTo("[{\"path\":\"/max-in-flight\",\"from\":60,\"to\":50}]");
 

@@ -39,6 +39,7 @@ final class AppArchitectureTest {
             "core.store.credentials",
             "core.api",
             "core.store.embedded",
+            "routing.catalogue",
             "routing.local.server",
             "routing.local",
             "routing.rollout",

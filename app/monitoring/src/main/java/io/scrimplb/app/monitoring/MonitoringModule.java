@@ -9,6 +9,7 @@ import io.scrimplb.app.core.metrics.AppMetrics;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.metrics.Metrics.Descriptor;
 import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.process.ProblemCode;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.monitoring.accesslog.QueuedAccessLog;
@@ -17,6 +18,8 @@ import io.scrimplb.app.monitoring.api.DoctorResource;
 import io.scrimplb.app.monitoring.api.FleetResources;
 import io.scrimplb.app.monitoring.api.HistoryResources;
 import io.scrimplb.app.monitoring.api.MachineResource;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
+import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
 import io.scrimplb.app.monitoring.cli.DoctorCommand;
 import io.scrimplb.app.monitoring.cli.LogsCommand;
 import io.scrimplb.app.monitoring.cli.StatusCommand;
@@ -59,6 +62,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Shows what a load balancer does: metrics, the access log, history, events, alerts, the doctor and the console. */
@@ -200,5 +204,11 @@ public final class MonitoringModule implements FeatureModule {
         LoadBalancerMetrics.maintenance(
                 metrics, () -> balancer.config().shared().closed(Instant.now()));
         metrics.gauge(LEASES, () -> balancer.routing().registry().leases().size());
+    }
+
+    @Override
+    public List<ProblemCode> problemCodes() {
+        return Stream.<ProblemCode>concat(Stream.of(MonitoringProblem.values()), Stream.of(DoctorFinding.values()))
+                .toList();
     }
 }

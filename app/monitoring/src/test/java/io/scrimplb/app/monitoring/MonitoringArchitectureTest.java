@@ -8,6 +8,7 @@ final class MonitoringArchitectureTest {
     void packagesDependOnlyOnThoseBeforeThem() {
         new PackageTable(
                         "io.scrimplb.app.monitoring",
+                        "catalogue",
                         "config",
                         "accesslog",
                         "alert",

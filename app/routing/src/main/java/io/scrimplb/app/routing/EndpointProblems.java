@@ -2,7 +2,7 @@ package io.scrimplb.app.routing;
 
 import io.scrimplb.app.core.process.PortWatch;
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.proxy.FailingEndpoint;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.UnhealthyEndpoint;
@@ -10,7 +10,6 @@ import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.health.EjectionReason;
 import io.scrimplb.proxy.spec.TunnelAddress;
-import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
@@ -19,26 +18,22 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
-/** Says why endpoints do not work, and what helps. Each cause continues a sentence that begins with the endpoint. Stateless. */
+/** Says why endpoints do not work, and what helps. Stateless. */
 public final class EndpointProblems {
-    /** How the cause for an endpoint begins that cannot be reached. */
-    public static final String UNREACHABLE = EjectionReason.UNREACHABLE.description();
-
-    /** The same for one whose application listens on another address. */
-    public static final String ELSEWHERE = UNREACHABLE + " at ";
-
-    private static final String START = "start the application, or correct its port";
+    /** The parameter with which each cause names its endpoint. It is an address until the label is known. */
+    public static final String ENDPOINT = "endpoint";
 
     private EndpointProblems() {}
 
     /** What the proxy has found, by the application, a blank, and the address. */
-    public static Map<String, String> causes(ProxyEngine proxy) {
-        Map<String, String> causes = causes(proxy.refusedEndpoints(), proxy.failing(), proxy.unhealthy());
+    public static Map<String, Problem> causes(ProxyEngine proxy) {
+        Map<String, Problem> causes = causes(proxy.refusedEndpoints(), proxy.failing(), proxy.unhealthy());
         proxy.failedToStart()
                 .forEach(one -> causes.put(
                         one.application() + ' ' + one.address(),
-                        one.reason() + ": scrimp status on its machine says why"));
+                        RoutingProblem.ENDPOINT_NOT_STARTED.about(one.application(), one.address())));
         return causes;
     }
 
@@ -51,33 +46,27 @@ public final class EndpointProblems {
     }
 
     private static Problem surplus(Endpoint endpoint) {
-        String application = endpoint.key().upstream();
-        String message = endpoint.shown() + " sent surplus bytes after the end of a response, which another client"
-                + " could have received. Its connections will not be reused for the next "
-                + EndpointState.SURPLUS_MEMORY.toMinutes() + " minutes. Fix the application: Content-Length must count"
-                + " bytes and not characters, a response to HEAD must have no body, and the body of each request must"
-                + " be read. Until then, set reuse-connections: false for it";
-        return new Problem(Subject.application(application), message)
-                .warning()
-                .called("surplus " + endpoint.shown(), application + " sends more than its responses declare");
+        return RoutingProblem.ENDPOINT_SENDS_SURPLUS
+                .about(endpoint.key().upstream(), endpoint.shown(), EndpointState.SURPLUS_MEMORY.toMinutes())
+                .withKey(endpoint.shown());
     }
 
     /** A later cause says more than an earlier one. */
-    static Map<String, String> causes(
+    static Map<String, Problem> causes(
             Map<String, Set<String>> refused, List<FailingEndpoint> failing, List<UnhealthyEndpoint> unhealthy) {
-        Map<String, String> causes = new HashMap<>();
+        Map<String, Problem> causes = new HashMap<>();
         for (FailingEndpoint one : failing) {
-            causes.put(one.application() + ' ' + one.address(), one.reason().description() + ": " + remedy(one));
+            causes.put(one.application() + ' ' + one.address(), cause(one));
         }
-        for (UnhealthyEndpoint one : unhealthy) {
+        for (UnhealthyEndpoint endpoint : unhealthy) {
+            RoutingProblem code =
+                    endpoint.used() ? RoutingProblem.ALL_ENDPOINTS_UNHEALTHY : RoutingProblem.ENDPOINT_UNHEALTHY;
             causes.put(
-                    one.application() + ' ' + one.address(),
-                    "fails its health check: " + one.reason()
-                            + (one.used() ? "; all of its endpoints do, so they are used anyway: " : "; ")
-                            + "correct the application, or its key health if the check is wrong");
+                    endpoint.application() + ' ' + endpoint.address(),
+                    code.about(endpoint.application(), endpoint.address(), endpoint.reason()));
         }
-        refused.forEach((application, addresses) ->
-                addresses.forEach(address -> causes.put(application + ' ' + address, ConnectFailures.ADMIN_ADDRESS)));
+        refused.forEach((application, addresses) -> addresses.forEach(address -> causes.put(
+                application + ' ' + address, RoutingProblem.ENDPOINT_IS_ADMIN_ADDRESS.about(application, address))));
         return causes;
     }
 
@@ -86,31 +75,48 @@ public final class EndpointProblems {
      *
      * @param here whether the application runs on the machine that has looked
      */
-    public static String cause(PortWatch.Silence silence, InetSocketAddress address, boolean here) {
+    public static Problem cause(
+            String application, String label, PortWatch.Silence silence, InetSocketAddress address, boolean here) {
         String host = address.getAddress().getHostAddress();
         if (silence.instead().isPresent()) {
-            return ELSEWHERE + host + ", because the application listens only on "
-                    + silence.instead().get().getHostAddress() + ": let it listen on " + host + " too";
+            return RoutingProblem.WRONG_LISTEN_ADDRESS.about(
+                    application, label, host, silence.instead().get().getHostAddress());
         }
-        if (here || PortWatch.isLocal(address.getAddress())) {
-            return UNREACHABLE + ", because nothing listens there: " + START;
-        }
-        return UNREACHABLE
-                + (silence.result() == Prober.Result.REFUSED
-                        ? ": start the application there, let it listen on " + host + ", or correct its port"
-                        : ", because " + host + " " + silence.result().text()
-                                + ": check that this host runs, and open port " + address.getPort()
-                                + " in its firewall");
+        return unreachable(application, label, address, here, silence.result() == Prober.Result.REFUSED);
     }
 
-    /** Whether a cause says that the application listens on another address. */
-    public static boolean isElsewhere(String cause) {
-        return ofUdp(cause).startsWith(ofUdp(ELSEWHERE));
+    /**
+     * Returns the problem of an endpoint to which no connection can be made.
+     *
+     * @param here whether the application is known to run on this machine
+     * @param refused whether its host is known to have refused the connection, which rules out a packet filter
+     */
+    public static Problem unreachable(
+            String application, String label, InetSocketAddress address, boolean here, boolean refused) {
+        InetAddress host = address.getAddress();
+        // A tunnel and this machine find an application at loopback too.
+        if (here || TunnelAddress.is(host) || PortWatch.isLocal(host)) {
+            return RoutingProblem.PORT_CLOSED.about(application, label);
+        }
+        return refused
+                ? RoutingProblem.REMOTE_PORT_CLOSED.about(application, label, host.getHostAddress())
+                : RoutingProblem.ENDPOINT_UNREACHABLE.about(
+                        application, label, host.getHostAddress(), address.getPort());
     }
 
-    /** A cause in the words for an application with the protocol udp. */
-    public static String ofUdp(String cause) {
-        return cause.replace(UNREACHABLE, "takes no datagrams");
+    /** Returns whether a cause means that no connection can be made. */
+    public static boolean isUnreachable(Problem cause) {
+        return Stream.of(
+                        RoutingProblem.PORT_CLOSED,
+                        RoutingProblem.REMOTE_PORT_CLOSED,
+                        RoutingProblem.ENDPOINT_UNREACHABLE,
+                        RoutingProblem.WRONG_LISTEN_ADDRESS)
+                .anyMatch(cause::is);
+    }
+
+    /** Returns the wording of one of the {@link #reasons} for a UDP application. */
+    public static String ofUdp(String reason) {
+        return reason.equals(EjectionReason.UNREACHABLE.description()) ? "takes no datagrams" : reason;
     }
 
     /** Why endpoints are ejected or unhealthy, by their application, a blank, and their address. */
@@ -126,21 +132,21 @@ public final class EndpointProblems {
         return reasons;
     }
 
-    private static String remedy(FailingEndpoint endpoint) {
-        InetAddress host =
-                IpLiteral.parse(endpoint.address().replaceFirst(":[0-9]+$", "")).orElse(null);
+    private static Problem cause(FailingEndpoint endpoint) {
+        String application = endpoint.application();
+        String address = endpoint.address();
         return switch (endpoint.reason()) {
-            // A tunnel and this machine find an application at loopback too.
-            case UNREACHABLE ->
-                host == null || TunnelAddress.is(host) || PortWatch.isLocal(host)
-                        ? START
-                        : "start the application there, let it listen on " + host.getHostAddress()
-                                + ", and open its port in the firewall";
-            case HANDSHAKE ->
-                "check its certificate and backend-tls, or set its protocol to http if it does not speak https";
-            case SILENT -> "restart the application there";
-            case CLOSING -> "look at the application's log there, or set its protocol to https if it speaks that";
-            case ERRORS -> "look at the application's log there";
+            case UNREACHABLE -> {
+                int colon = address.lastIndexOf(':');
+                yield IpLiteral.parse(address.substring(0, Math.max(0, colon)))
+                        .map(host -> new InetSocketAddress(host, Integer.parseInt(address.substring(colon + 1))))
+                        .map(socket -> unreachable(application, address, socket, false, false))
+                        .orElse(RoutingProblem.PORT_CLOSED.about(application, address));
+            }
+            case HANDSHAKE -> RoutingProblem.ENDPOINT_HANDSHAKE_FAILED.about(application, address);
+            case SILENT -> RoutingProblem.ENDPOINT_NOT_RESPONDING.about(application, address);
+            case CLOSING -> RoutingProblem.ENDPOINT_CLOSES_CONNECTIONS.about(application, address);
+            case ERRORS -> RoutingProblem.ENDPOINT_RETURNS_ERRORS.about(application, address);
         };
     }
 }

@@ -3,9 +3,9 @@ package io.scrimplb.app.routing;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.Inet6Address;
@@ -183,10 +183,7 @@ public final class StaticBackends implements AutoCloseable {
     public List<Problem> problems() {
         return failing.stream()
                 .filter(this::isKnown)
-                .map(
-                        name -> new Problem(
-                                new Subject("host name", name),
-                                "it is no longer found, so its last addresses stay in use: correct it in static-backends, or mend the name server"))
+                .map(name -> RoutingProblem.HOST_NAME_UNRESOLVED.about(name))
                 .toList();
     }
 

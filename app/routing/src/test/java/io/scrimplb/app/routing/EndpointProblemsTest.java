@@ -2,6 +2,8 @@ package io.scrimplb.app.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.proxy.FailingEndpoint;
 import io.scrimplb.proxy.UnhealthyEndpoint;
 import io.scrimplb.proxy.health.EjectionReason;
@@ -13,7 +15,7 @@ import org.junit.jupiter.api.Test;
 final class EndpointProblemsTest {
     private static final Instant SINCE = Instant.parse("2026-12-01T10:00:00Z");
 
-    private static String cause(String address, UnhealthyEndpoint... unhealthy) {
+    private static Problem cause(String address, UnhealthyEndpoint... unhealthy) {
         FailingEndpoint ejected = new FailingEndpoint("blog", address, EjectionReason.UNREACHABLE, SINCE);
         return EndpointProblems.causes(Map.of(), List.of(ejected), List.of(unhealthy))
                 .get("blog " + address);
@@ -23,14 +25,13 @@ final class EndpointProblemsTest {
     void aHealthCheckSaysMoreThanAnEjection() {
         assertThat(cause(
                         "10.0.0.5:80", new UnhealthyEndpoint("blog", "10.0.0.5:80", "GET / answered 500", SINCE, true)))
-                .startsWith("fails its health check: GET / answered 500")
-                .contains("so they are used anyway");
+                .isEqualTo(RoutingProblem.ALL_ENDPOINTS_UNHEALTHY.about("blog", "10.0.0.5:80", "GET / answered 500"));
     }
 
     @Test
     void onlyAnApplicationOnAnotherMachineIsToldWhereToListen() {
-        assertThat(cause("127.0.0.1:80")).endsWith("start the application, or correct its port");
-        assertThat(cause("[100:0:0:0:1:2:3:4]:80")).endsWith("start the application, or correct its port");
-        assertThat(cause("192.0.2.5:80")).contains("let it listen on 192.0.2.5");
+        assertThat(cause("127.0.0.1:80").code()).isEqualTo(RoutingProblem.PORT_CLOSED);
+        assertThat(cause("[100:0:0:0:1:2:3:4]:80").code()).isEqualTo(RoutingProblem.PORT_CLOSED);
+        assertThat(cause("192.0.2.5:80").hint()).contains("listens on 192.0.2.5");
     }
 }

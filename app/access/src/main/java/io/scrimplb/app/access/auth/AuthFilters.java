@@ -12,7 +12,6 @@ import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -155,8 +154,8 @@ public final class AuthFilters implements AutoCloseable {
     /** What is wrong with the logins. */
     public List<Problem> problems() {
         List<Problem> all = new ArrayList<>();
-        logins.forEach((config, login) -> login.problems()
-                .forEach(line -> all.add(new Problem(new Subject("login", config.name()), line, Instant.now()))));
+        logins.forEach((config, login) ->
+                login.problems().forEach(problem -> all.add(problem.withSubject(new Subject("login", config.name())))));
         return all;
     }
 

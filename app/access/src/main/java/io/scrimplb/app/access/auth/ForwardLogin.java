@@ -1,5 +1,7 @@
 package io.scrimplb.app.access.auth;
 
+import io.scrimplb.app.access.catalogue.AccessProblem;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.proxy.filter.FilteredRequest;
@@ -165,27 +167,23 @@ final class ForwardLogin implements Login {
     }
 
     @Override
-    public List<String> problems() {
+    public List<Problem> problems() {
         LocalReply last = failure;
-        String fault;
+        Problem fault;
         if (applicationMissing) {
-            fault = "you have no application " + upstream
-                    + ", so clients get 503: start it, or correct the key application";
+            fault = AccessProblem.LOGIN_APPLICATION_MISSING.of(upstream);
         } else if (addresses != null && addresses.isUnknown()) {
-            fault = "the host " + service.url().getHost() + " is not found, so clients get 503: correct url";
+            fault = AccessProblem.LOGIN_HOST_UNKNOWN.of(service.url().getHost());
         } else if (last == null) {
             return List.of();
         } else if (last.cause() == ErrorCause.LOOP_DETECTED) {
-            fault = "url leads to a load balancer, so clients get 503: name the application behind it in the key"
-                    + " application";
+            fault = AccessProblem.LOGIN_LOOP.of();
         } else if (last.cause() == ErrorCause.UPSTREAM_TLS && addresses != null) {
-            fault = service.url().getRawAuthority()
-                    + " cannot be reached by https, so clients get 503: the log says why."
-                    + " For a private authority, make it a static backend with backend-tls, and name that in the key application";
+            fault = AccessProblem.LOGIN_HANDSHAKE_FAILED.of(service.url().getRawAuthority());
         } else {
-            fault = (addresses == null ? upstream : service.url().getRawAuthority()) + " gives no answer ("
-                    + Objects.requireNonNull(last.cause()).label() + "), so clients get 503: start the service, or"
-                    + " correct url";
+            fault = AccessProblem.LOGIN_SERVICE_UNREACHABLE.of(
+                    addresses == null ? upstream : service.url().getRawAuthority(),
+                    Objects.requireNonNull(last.cause()).label());
         }
         return List.of(fault);
     }

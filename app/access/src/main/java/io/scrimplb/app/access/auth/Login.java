@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.auth;
 
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
@@ -48,8 +49,8 @@ public interface Login extends AutoCloseable {
         return List.of();
     }
 
-    /** What a person has to fix, one line each. */
-    default List<String> problems() {
+    /** Returns the problems of this login. The caller fills in the name of their subject. */
+    default List<Problem> problems() {
         return List.of();
     }
 

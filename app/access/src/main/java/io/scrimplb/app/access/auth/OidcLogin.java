@@ -9,6 +9,8 @@ import io.scrimplb.app.access.auth.oidc.Session;
 import io.scrimplb.app.access.auth.oidc.SessionKeys;
 import io.scrimplb.app.access.auth.oidc.Sessions;
 import io.scrimplb.app.access.auth.oidc.User;
+import io.scrimplb.app.access.catalogue.AccessProblem;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.proxy.filter.FilteredRequest;
@@ -228,12 +230,10 @@ final class OidcLogin implements Login {
     }
 
     @Override
-    public List<String> problems() {
+    public List<Problem> problems() {
         return sessions.keys() != null
                 ? provider.problems()
-                : List.of(
-                        "has no key for its sessions, so clients get 503: give the cluster a secret, or set a client-secret of at least "
-                                + SessionKeys.MIN_CLIENT_SECRET_CHARS + " characters");
+                : List.of(AccessProblem.LOGIN_WITHOUT_KEY.of(SessionKeys.MIN_CLIENT_SECRET_CHARS));
     }
 
     @Override

@@ -278,7 +278,7 @@ final class ForwardAuthTest {
                 .singleElement()
                 .asString()
                 .startsWith("login sso")
-                .contains("gives no answer");
+                .contains("does not answer");
 
         answers = ForwardAuthTest::likeAuthelia;
         await().until(() -> site.get(APP + "/", SESSION).status() == 200);
@@ -367,7 +367,7 @@ final class ForwardAuthTest {
     void theLoginMayBeAnApplicationUnderItsOwnFilter() throws Exception {
         site.configure(PROTECTED + ", " + logins("'url': 'http://auth.example.com/verify', 'application': 'authelia'"));
         assertUnavailable(site.get(APP + "/", SESSION));
-        assertThat(site.problems()).singleElement().asString().contains("you have no application authelia");
+        assertThat(site.problems()).singleElement().asString().contains("There is no application authelia");
 
         site.announce(Claims.UNLIMITED, "authelia", "auth.example.com/", "", AuthSite.port(login));
 

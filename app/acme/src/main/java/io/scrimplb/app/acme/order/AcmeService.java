@@ -8,6 +8,7 @@ import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.ClockSteps;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.StateDirectory;
@@ -232,15 +233,14 @@ public final class AcmeService implements Feature {
     }
 
     private void updateProblems() {
-        List<String> messages = new ArrayList<>();
-        state.certificates().diskProblem().ifPresent(messages::add);
-        state.writeProblem().ifPresent(messages::add);
+        List<Problem> found = new ArrayList<>();
+        state.certificates().diskProblem().ifPresent(found::add);
+        state.writeProblem().ifPresent(error -> found.add(AcmeProblem.ACME_STATE_NOT_SAVED.of(error)));
         List<String> silent = state.members().nonParticipants(state.now());
         if (!silent.isEmpty()) {
-            messages.add(silent.size() + " load balancers, such as " + silent.get(0)
-                    + ", do not take part in automatic certificates: they need the same 'acme' in their configuration");
+            found.add(AcmeProblem.ACME_NOT_CONFIGURED_EVERYWHERE.of(silent.size(), silent.get(0)));
         }
-        problems.set("acme", messages);
+        problems.set(found);
     }
 
     private Set<InetAddress> ownAddresses() {

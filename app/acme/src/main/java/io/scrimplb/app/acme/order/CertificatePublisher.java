@@ -4,7 +4,8 @@ import io.scrimplb.app.core.certificates.CertificateEntry;
 import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.certificates.CertificateSource;
-import io.scrimplb.app.core.certificates.CertificateStatus;
+import io.scrimplb.app.core.process.CoreProblem;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.membership.Claims;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -78,7 +79,8 @@ final class CertificatePublisher {
         }
         for (String host : state.wanted().hosts()) {
             if (!shown.contains(host)) {
-                entries.add(CertificateEntry.missing(host, problem(host).orElse(CertificateStatus.BEING_ORDERED)));
+                entries.add(CertificateEntry.missing(
+                        host, problem(host).orElse(CoreProblem.CERTIFICATE_BEING_ORDERED.about(host))));
             }
         }
         state.wanted().refused().forEach((host, why) -> {
@@ -103,11 +105,13 @@ final class CertificatePublisher {
         return !covered || (wanted && valid.contains(host));
     }
 
-    private Optional<String> problem(String host) {
+    private Optional<Problem> problem(String host) {
         HostRecord record = state.ledger().host(host);
         return record.reason().isEmpty()
                 ? Optional.empty()
-                : Optional.of("could not be ordered: " + record.reason() + "; tried again at "
-                        + state.ledger().nextAttempt(host, state.now()).truncatedTo(ChronoUnit.SECONDS));
+                : Optional.of(AcmeProblem.ACME_ORDER_FAILED.about(
+                        host,
+                        record.reason(),
+                        state.ledger().nextAttempt(host, state.now()).truncatedTo(ChronoUnit.SECONDS)));
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.acme.order;
 
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
@@ -188,11 +189,11 @@ final class CertificateStore {
         }
     }
 
-    /** Says in one line which certificates are not on disk; empty if all are. */
-    Optional<String> diskProblem() {
+    /** Reports which certificates are not on disk; empty if all are. */
+    Optional<Problem> diskProblem() {
         return unsaved.entrySet().stream()
                 .findFirst()
-                .map(first -> unsaved.size() + " certificates, such as that of " + first.getKey()
-                        + ", cannot be saved: " + first.getValue() + "; they are in use, and a restart loses them");
+                .map(first ->
+                        AcmeProblem.ACME_CERTIFICATES_NOT_SAVED.of(unsaved.size(), first.getKey(), first.getValue()));
     }
 }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.core.certificates.CertificateNames;
+import io.scrimplb.app.core.process.Problem;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -21,7 +22,7 @@ import java.util.regex.Pattern;
  * @param hosts hosts that need one certificate each
  * @param refused hosts that cannot get one, with the reason; at most {@link #MAX_HOSTS}
  */
-record WantedCertificates(SortedSet<String> hosts, SortedMap<String, String> refused) {
+record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> refused) {
     /**
      * Most hosts with certificates. The limit keeps the message small in which load balancers name all their
      * certificates, and an authority such as Let's Encrypt signs only 300 new ones in three hours.
@@ -66,7 +67,7 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, String> ref
             Set<String> held, Collection<String> files, Set<String> valid, boolean dns, boolean privateAuthority) {
         Set<String> inFiles = new HashSet<>(files);
         SortedSet<String> hosts = new TreeSet<>();
-        SortedMap<String, String> refused = new TreeMap<>();
+        SortedMap<String, Problem> refused = new TreeMap<>();
         List<String> order = new ArrayList<>(held);
         // If there are too many hosts, those that have a certificate keep it.
         order.sort(
@@ -81,11 +82,11 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, String> ref
             if (covered) {
                 continue;
             }
-            Optional<String> why = refusal(host, dns, privateAuthority);
+            Optional<Problem> why = refusal(host, dns, privateAuthority);
             if (why.isEmpty() && hosts.size() < MAX_HOSTS) {
                 hosts.add(host);
             } else if (refused.size() < MAX_HOSTS) {
-                refused.put(host, why.orElse("exceeds the limit of " + MAX_HOSTS + " hosts with ordered certificates"));
+                refused.put(host, why.orElse(AcmeProblem.ACME_TOO_MANY_HOSTS.about(host, MAX_HOSTS)));
             }
         }
         return new WantedCertificates(hosts, refused);
@@ -98,23 +99,22 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, String> ref
      * @param dns whether DNS-01 can be used, which wildcards need (RFC 8555, 8.4)
      * @param privateAuthority whether the authority is the operator's own
      */
-    static Optional<String> refusal(String host, boolean dns, boolean privateAuthority) {
+    static Optional<Problem> refusal(String host, boolean dns, boolean privateAuthority) {
         boolean wildcard = host.startsWith(WILDCARD);
         String base = wildcard ? host.substring(WILDCARD.length()) : host;
         if (base.length() > MAX_CHARACTERS - CHALLENGE_LABEL_CHARACTERS
                 || !HOST.matcher(base).matches()) {
-            return Optional.of("is not a host name that an authority signs for: it needs two or more labels of letters,"
-                    + " digits and hyphens");
+            return Optional.of(AcmeProblem.ACME_HOST_INVALID.about(host));
         }
         String last = base.substring(base.lastIndexOf('.') + 1);
         if (ALL_DIGITS.matcher(last).matches()) {
-            return Optional.of("is an address, and certificates are ordered for names only");
+            return Optional.of(AcmeProblem.ACME_HOST_IS_ADDRESS.about(host));
         }
         if (NEVER.contains(last) || (!privateAuthority && PRIVATE.contains(last))) {
-            return Optional.of("ends in ." + last + ", and no public authority signs for that");
+            return Optional.of(AcmeProblem.ACME_HOST_PRIVATE.about(host, last));
         }
         if (wildcard && !dns) {
-            return Optional.of("is a wildcard, which needs acme.dns or acme.dns-hook");
+            return Optional.of(AcmeProblem.ACME_WILDCARD_NEEDS_DNS.about(host));
         }
         return Optional.empty();
     }

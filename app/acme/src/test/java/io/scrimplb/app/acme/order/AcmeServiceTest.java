@@ -107,8 +107,7 @@ class AcmeServiceTest {
                 TimeoutSpec.defaults(),
                 List.of());
 
-        assertThat(AcmeService.answered(
-                        spec, List.of(new SpecProblem(SpecProblem.Kind.HTTP_CHALLENGE, "bad", "why", false))))
+        assertThat(AcmeService.answered(spec, List.of(new SpecProblem(SpecProblem.Kind.HTTP_CHALLENGE, "bad", "why"))))
                 .containsExactly(good);
     }
 

@@ -2,6 +2,7 @@ package io.scrimplb.app.acme.order;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,12 +63,12 @@ class CertificateStoreTest {
                 .isTrue();
 
         assertThat(store.certificate("shop.example.com")).isPresent();
-        assertThat(store.diskProblem().orElseThrow())
+        assertThat(store.diskProblem().map(Problem::message).orElseThrow())
                 .contains("shop.example.com")
-                .contains("a restart loses them");
+                .contains("lost in a restart");
         Files.delete(blocked);
         store.saveAgain();
-        assertThat(store.diskProblem()).isEmpty();
+        assertThat(store.diskProblem().map(Problem::message)).isEmpty();
         CertificateStore again = new CertificateStore(new StateDirectory(blocked.resolve("below")));
         again.load();
         assertThat(again.certificate("shop.example.com")).isPresent();

@@ -50,7 +50,9 @@ class WantedCertificatesTest {
 
     @Test
     void aWildcardNeedsTheHook() {
-        assertThat(WantedCertificates.refusal("*.example.com", false, false).orElseThrow())
+        assertThat(WantedCertificates.refusal("*.example.com", false, false)
+                        .orElseThrow()
+                        .hint())
                 .contains("acme.dns-hook");
         assertThat(WantedCertificates.refusal("*.example.com", true, false)).isEmpty();
     }

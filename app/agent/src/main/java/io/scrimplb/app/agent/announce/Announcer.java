@@ -34,7 +34,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -165,8 +164,8 @@ public final class Announcer implements Feature, MembershipEvents {
     /** What the sources say about an application. */
     List<String> problems(String application) {
         return offered.problems().stream()
-                .map(Problem::message)
-                .filter(line -> line.matches("application " + Pattern.quote(application) + "[ :].*"))
+                .filter(problem -> problem.argument(Problem.APPLICATION).equals(application))
+                .map(Problem::details)
                 .toList();
     }
 

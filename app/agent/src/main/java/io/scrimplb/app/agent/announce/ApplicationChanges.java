@@ -379,7 +379,9 @@ public final class ApplicationChanges implements MembershipEvents {
                 : ((LocalTarget.UnixSocket) target).path();
         if (target instanceof LocalTarget.Directory && !(Files.isDirectory(path) && Files.isExecutable(path))) {
             return Optional.of(path + " is no directory that the running process can open; "
-                    + HiddenHomes.advice(path).orElse("create it, or let its user read it"));
+                    + (HiddenHomes.contain(path)
+                            ? "this service cannot see home directories, so move it elsewhere, such as to /srv"
+                            : "create it, or let its user read it"));
         }
         return exposure(path);
     }

@@ -3,11 +3,13 @@ package io.scrimplb.app.agent.announce;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.ApplicationDirectories;
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.ApplicationFile;
 import io.scrimplb.app.core.config.ApplicationFlag;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.model.application.ApplicationVersion;
@@ -51,7 +53,7 @@ final class ApplicationFiles implements ApplicationSource {
     private volatile Contents contents = Contents.EMPTY;
 
     /** Why the start has failed; empty once it has succeeded. */
-    private volatile List<String> startProblems = List.of();
+    private volatile List<Problem> startProblems = List.of();
 
     /**
      * @param common the source for {@code application-config-dir}; it must be started before this one
@@ -95,7 +97,7 @@ final class ApplicationFiles implements ApplicationSource {
             }
             startProblems = List.of();
         } catch (IOException e) {
-            startProblems = List.of("the applications of scrimp add are not served: " + IoErrorText.text(e));
+            startProblems = List.of(AgentProblem.ADDED_APPLICATIONS_UNREADABLE.of(IoErrorText.text(e)));
             // The process before this one may be about to end.
             worker.after(RETRY, () -> start(to));
         }
@@ -107,9 +109,9 @@ final class ApplicationFiles implements ApplicationSource {
         // Not the lock of this object, which is held while waiting for the directory's thread.
         synchronized (worker) {
             contents = fresh == null ? contents : fresh;
-            List<String> problems = Stream.concat(startProblems.stream(), contents.problems().stream())
+            List<Problem> problems = Stream.concat(startProblems.stream(), contents.problems().stream())
                     .toList();
-            consumer.accept(new Contents(contents.applications(), problems, contents.warnings(), contents.outdated()));
+            consumer.accept(new Contents(contents.applications(), problems));
         }
     }
 

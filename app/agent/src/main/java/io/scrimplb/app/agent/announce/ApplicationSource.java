@@ -2,9 +2,9 @@ package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.agent.deploy.Service;
 import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.schema.ValueOrigin;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -17,27 +17,13 @@ public interface ApplicationSource extends AutoCloseable {
      *
      * @param applications includes a {@linkplain ApplicationDefinition#closed closed} placeholder for each definition
      *     that cannot be used
-     * @param problems one line each
-     * @param warnings one line for each issue that does not prevent an application from working as written
-     * @param outdated for a line of {@code problems}, the applications that keep their previous definition because of
-     *     it
      */
-    record Contents(
-            List<ApplicationDefinition> applications,
-            List<String> problems,
-            List<String> warnings,
-            Map<String, List<String>> outdated) {
+    record Contents(List<ApplicationDefinition> applications, List<Problem> problems) {
         public static final Contents EMPTY = new Contents(List.of(), List.of());
 
         public Contents {
             applications = List.copyOf(applications);
             problems = List.copyOf(problems);
-            warnings = List.copyOf(warnings);
-            outdated = Map.copyOf(outdated);
-        }
-
-        public Contents(List<ApplicationDefinition> applications, List<String> problems) {
-            this(applications, problems, List.of(), Map.of());
         }
     }
 

@@ -1,8 +1,10 @@
 package io.scrimplb.app.agent.announce;
 
+import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.ApplicationDirectoryWatcher;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.model.schema.ConfigProblem;
@@ -13,9 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -26,6 +26,9 @@ import java.util.stream.Collectors;
 final class DirectoryApplications implements ApplicationSource {
     /** Longer than the directory takes to report a broken file. */
     static final Duration GRACE = Duration.ofMillis(800);
+
+    /** The number of applications for which a broken file is reported. */
+    private static final int MAX_OUTDATED = 5;
 
     /** An application that the directory no longer has. */
     private static final class Vanished {
@@ -117,18 +120,24 @@ final class DirectoryApplications implements ApplicationSource {
         vanished.values().removeIf(one -> one.waited && one.errorsBefore.containsAll(last.errors()));
         List<ApplicationDefinition> applications = new ArrayList<>(last.applications());
         applications.addAll(last.closed());
-        Map<String, String> lines = byFile(last.problems());
-        Set<String> problems = new TreeSet<>(lines.values());
-        Map<String, List<String>> outdated = new HashMap<>();
-        lines.forEach((file, line) -> outdated.put(line, last.outdated().getOrDefault(file, List.of())));
+        List<Problem> problems = new ArrayList<>();
+        byFile(last.problems()).forEach((file, errors) -> {
+            List<String> outdated = last.outdated().getOrDefault(file, List.of());
+            for (String application :
+                    outdated.isEmpty() ? List.of("") : outdated.subList(0, Math.min(MAX_OUTDATED, outdated.size()))) {
+                problems.add(AgentProblem.APPLICATION_FILE_INVALID.about(application, errors));
+            }
+        });
         vanished.forEach((name, one) -> {
             applications.addAll(one.endpoints);
             if (one.waited) {
-                problems.add(
-                        "application " + name + " is in no valid file any more, and stays until the errors are fixed");
+                problems.add(AgentProblem.APPLICATION_FILE_MISSING.of(name));
             }
         });
-        consumer.accept(new Contents(applications, List.copyOf(problems), last.warnings(), outdated));
+        for (String warning : last.warnings()) {
+            problems.add(AgentProblem.APPLICATION_FILE_WARNING.of(warning));
+        }
+        consumer.accept(new Contents(applications, problems));
     }
 
     /** One line for all errors of a file. */

@@ -1,5 +1,6 @@
 package io.scrimplb.app.agent.announce;
 
+import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.deploy.Overlay;
 import io.scrimplb.app.core.config.ApplicationDefinition;
@@ -16,6 +17,7 @@ import io.scrimplb.membership.TunnelMode;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -37,9 +39,6 @@ import org.slf4j.LoggerFactory;
  * an application file takes the place of a flag. Thread-safe. */
 final class OfferedApplications {
     private static final Logger log = LoggerFactory.getLogger(OfferedApplications.class);
-
-    /** A broken file is a problem of so many of its applications. */
-    private static final int MAX_OUTDATED = 5;
 
     private final Map<String, ApplicationSource.Contents> sources = new LinkedHashMap<>();
     private final LocalApplications local;
@@ -166,8 +165,7 @@ final class OfferedApplications {
      *
      * @param skipped gets the definitions that cannot be used
      */
-    private Map<String, List<ApplicationDefinition>> read(
-            List<Problem> found, List<Problem> warnings, List<ApplicationDefinition> skipped) {
+    private Map<String, List<ApplicationDefinition>> read(List<Problem> found, List<ApplicationDefinition> skipped) {
         List<ApplicationDefinition> all = new ArrayList<>();
         Map<String, String> unreadable = new HashMap<>();
         origins = new HashMap<>();
@@ -177,15 +175,9 @@ final class OfferedApplications {
                 .filter(isFlag)
                 .forEach(name -> origins.put(name, Subject.APPLICATION_FILE));
         sources.forEach((name, present) -> {
-            for (String problem : present.problems()) {
-                List<String> outdated = present.outdated().getOrDefault(problem, List.of());
-                (outdated.isEmpty() ? List.of("") : outdated)
-                        .stream()
-                                .limit(MAX_OUTDATED)
-                                .forEach(
-                                        application -> found.add(new Problem(new Subject(name, application), problem)));
+            for (Problem problem : present.problems()) {
+                found.add(ofSource(name, problem));
             }
-            present.warnings().forEach(warning -> warnings.add(new Problem(name, warning)));
             for (ApplicationDefinition application : present.applications()) {
                 if (application.application().isClosed()) {
                     skipped.add(application);
@@ -202,14 +194,14 @@ final class OfferedApplications {
                 if (first.equals(name)) {
                     all.add(application);
                 } else if (first.equals(Subject.APPLICATION_FILE) && isFlag.test(application.name()) && isFirst(name)) {
-                    warnings.add(
-                            definedTwice(application.name(), first, "--app", "start the process without that flag"));
+                    // The flag would come back, without any protection, if the file were deleted.
+                    found.add(AgentProblem.APPLICATION_FLAG_OVERRIDDEN.of(application.name()));
                 } else {
                     skipped.add(application);
-                    found.add(new Problem(
+                    found.add(ofSource(
                             name,
-                            "application " + application.name() + " is skipped: " + first
-                                    + " has one of that name; remove or rename one of the two"));
+                            AgentProblem.APPLICATION_NAME_TAKEN.of(
+                                    application.name(), displayName(name), displayName(first))));
                 }
             }
         });
@@ -221,18 +213,18 @@ final class OfferedApplications {
         return sources.keySet().iterator().next().equals(source);
     }
 
-    /** The other definition would come back, without any protection, if the one in force is deleted. */
-    private static Problem definedTwice(String application, String inForce, String other, String remedy) {
-        return new Problem(
-                "definitions",
-                application + " is served as " + inForce + " defines it, and not as " + other + " does; " + remedy);
+    private static Problem ofSource(String source, Problem problem) {
+        return problem.withSubject(new Subject(source, problem.subject().name()));
+    }
+
+    private static String displayName(String source) {
+        return source.equals(Subject.APPLICATION_FILE) ? "apps.d" : source;
     }
 
     private synchronized boolean merge() {
         List<Problem> found = new ArrayList<>();
-        List<Problem> warnings = new ArrayList<>();
         List<ApplicationDefinition> skipped = new ArrayList<>();
-        Map<String, List<ApplicationDefinition>> definitions = read(found, warnings, skipped);
+        Map<String, List<ApplicationDefinition>> definitions = read(found, skipped);
         Overlay.Result wanted = overlay.apply(definitions);
         List<ApplicationDefinition> all = new ArrayList<>(wanted.announced());
         all.addAll(wanted.hidden());
@@ -251,28 +243,22 @@ final class OfferedApplications {
                     && local.ports().contains(one.application().applicationPort())) {
                 // Its clients would get another application's files without the filters of that one.
                 skipped.add(one);
-                found.add(new Problem(
+                found.add(ofSource(
                         source,
-                        "application " + one.name() + " is skipped: this process serves a directory or socket at port "
-                                + one.application().applicationPort() + "; correct application-port"));
+                        AgentProblem.APPLICATION_PORT_RESERVED.of(
+                                one.name(), one.application().applicationPort())));
             } else {
                 Application application = served(one)
                         .map(ports::get)
                         .map(one.application()::withPort)
                         .orElse(one.application());
-                placed.putIfAbsent(
-                        place(one),
-                        resolved(
-                                application,
-                                why -> found.add(new Problem(source, "application " + one.name() + ": " + why))));
+                placed.putIfAbsent(place(one), resolved(application, problem -> found.add(ofSource(source, problem))));
             }
         }
-        // What is written there is not in force, and it may be a protection.
-        found.replaceAll(Problem::error);
-        found.addAll(warnings);
-        found.replaceAll(Problem::apart);
+        found.sort(Comparator.comparing(Problem::severity));
+        found.replaceAll(Problem::withOwnAlert);
         problems.set(found).begun().stream()
-                .map(Problem::message)
+                .map(Problem::details)
                 .distinct()
                 .forEach(message -> log.warn("{}", message));
         List<Application> applications = wanted.announced().stream()
@@ -302,7 +288,7 @@ final class OfferedApplications {
     }
 
     /** With the IP address of its host. Without one, the application keeps its routes, and has one endpoint less. */
-    private Application resolved(Application application, Consumer<String> problem) {
+    private Application resolved(Application application, Consumer<Problem> problem) {
         NamedEndpoint endpoint = application.endpoint();
         String host = application.host();
         if (endpoint == null || host == null) {
@@ -310,12 +296,13 @@ final class OfferedApplications {
         }
         Optional<InetAddress> address = hosts.address(host);
         if (hosts.isUnknown(host)) {
-            problem.accept("the host " + host + " cannot be looked up"
-                    + (address.isPresent() ? ", so its last address is used" : "")
-                    + "; correct address, or the name server");
+            AgentProblem code =
+                    address.isPresent() ? AgentProblem.APPLICATION_HOST_STALE : AgentProblem.APPLICATION_HOST_UNKNOWN;
+            problem.accept(code.of(host, application.name()));
         }
         Optional<String> reserved = address.flatMap(LocalUpstream::addressRefusal);
-        reserved.ifPresent(why -> problem.accept("its address " + why + "; correct address"));
+        reserved.ifPresent(
+                why -> problem.accept(AgentProblem.APPLICATION_ADDRESS_RESERVED.of(application.name(), why)));
         return address.isEmpty() || reserved.isPresent()
                 ? application.at(Application.NO_PORT, endpoint.at(null, null))
                 : application.at(

@@ -6,7 +6,9 @@ import io.scrimplb.app.core.process.PortWatch;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.app.routing.problems.ReportedProblems;
 import io.scrimplb.app.routing.tunnel.ApplicationAddresses;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
@@ -41,7 +43,7 @@ final class OwnProblems implements Feature, MembershipEvents {
     private final ApplicationAddresses addresses;
     private final LocalApplications local;
     private final PortWatch<PortWatch.Place> ports = new PortWatch<>(all -> all, false);
-    private volatile List<MemberProblems.Entry> silent = List.of();
+    private volatile List<Problem> silent = List.of();
     private volatile boolean viewChanged;
 
     // Only for the thread of the checks.
@@ -68,7 +70,7 @@ final class OwnProblems implements Feature, MembershipEvents {
     public void open(FeatureContext context) {
         context.addListener(this);
         if (role == Role.BACKEND) {
-            context.addProblems(() -> silent.stream().map(OwnProblems::problem).toList());
+            context.addProblems(() -> silent);
         }
         // The others ask a load balancer for its list, so it sends only what explains an endpoint.
         context.addCheck(() -> check(role == Role.BACKEND ? context::problems : local::problems));
@@ -77,11 +79,6 @@ final class OwnProblems implements Feature, MembershipEvents {
     @Override
     public void viewChanged(ClusterView view) {
         viewChanged = true;
-    }
-
-    private static Problem problem(MemberProblems.Entry entry) {
-        String place = entry.endpoint().matches("[0-9]+") ? "port " + entry.endpoint() : entry.endpoint();
-        return new Problem(Subject.application(entry.name()), place + " " + entry.message()).blaming(entry.endpoint());
     }
 
     private void check(Supplier<List<Problem>> source) {
@@ -113,26 +110,19 @@ final class OwnProblems implements Feature, MembershipEvents {
                     .forEach(one -> places.put(one, placesOf(one)));
         }
         silent = look();
-        List<MemberProblems.Entry> entries = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>(silent);
         others.stream()
                 .filter(one -> one.endpoint().isEmpty()
                         && (role == Role.BACKEND
                                 ? !NOT_SENT.contains(one.subject().kind())
                                 : one.subject().kind().equals(Subject.APPLICATION)))
                 .sorted(Comparator.comparing(Problem::severity))
-                .forEach(one -> entries.add(new MemberProblems.Entry(
-                        one.subject().kind(),
-                        one.subject().name(),
-                        "",
-                        one.severity() == Problem.Severity.ERROR,
-                        one.message())));
-        entries.addAll(0, silent);
-        if (entries.size() > MemberProblems.MAX_PROBLEMS) {
-            entries.add(
-                    MemberProblems.MAX_PROBLEMS - 1,
-                    new MemberProblems.Entry(
-                            "more", "", "", true, "it has more problems than it can send: run 'scrimp status' there"));
+                .forEach(problems::add);
+        if (problems.size() > MemberProblems.MAX_PROBLEMS) {
+            problems.add(MemberProblems.MAX_PROBLEMS - 1, RoutingProblem.BACKEND_REPORT_TRUNCATED.of());
         }
+        List<MemberProblems.Entry> entries =
+                problems.stream().map(ReportedProblems::toEntry).toList();
         MemberProblems next = new MemberProblems(entries, local.targets(), announcer.hasEngineOutage());
         // A load balancer that has moved is a new member.
         if (moved || !next.equals(sent)) {
@@ -152,7 +142,7 @@ final class OwnProblems implements Feature, MembershipEvents {
         return new PortWatch.Place(all, !application.protocol().usesTcp());
     }
 
-    private List<MemberProblems.Entry> look() {
+    private List<Problem> look() {
         Map<Application, PortWatch.Place> expected = new LinkedHashMap<>();
         places.forEach((application, at) -> {
             if (!announcer.mayBeStopped(application)) {
@@ -161,17 +151,18 @@ final class OwnProblems implements Feature, MembershipEvents {
         });
         watched = expected.size();
         var unused = ports.look(new HashSet<>(expected.values()), System.nanoTime());
-        List<MemberProblems.Entry> found = new ArrayList<>();
+        List<Problem> found = new ArrayList<>();
         expected.forEach((application, at) -> {
             PortWatch.Silence silence = ports.silent().get(at);
             if (silence != null) {
-                String cause = EndpointProblems.cause(silence, at.addresses().get(0), application.host() == null);
-                found.add(new MemberProblems.Entry(
-                        Subject.APPLICATION,
-                        application.name(),
-                        application.endpointName(),
-                        true,
-                        at.udp() ? EndpointProblems.ofUdp(cause) : cause));
+                String label = (application.endpoint() == null ? "port " : "") + application.endpointName();
+                found.add(EndpointProblems.cause(
+                                application.name(),
+                                label,
+                                silence,
+                                at.addresses().get(0),
+                                application.host() == null)
+                        .withEndpoint(application.endpointName()));
             }
         });
         return found;

@@ -1,5 +1,6 @@
 package io.scrimplb.app.agent.containers;
 
+import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.core.config.ApplicationDefaults;
@@ -8,6 +9,7 @@ import io.scrimplb.app.core.config.ApplicationLabels;
 import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.UnreadableDefinitions;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.schema.ConfigProblem;
 import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.app.model.schema.ValueOrigin;
@@ -24,14 +26,14 @@ import org.jspecify.annotations.Nullable;
  * What the labels of one container ask for.
  *
  * @param applications none if there is a problem
- * @param problems why it is not served, one line each
+ * @param problems why it is not served
  * @param closed its applications with nothing but their names and routes, as far as those can be read; they count if there is a problem
  * @param service the same for the replicas of a Compose service, and for a container that replaces one of the same name
  * @param joins whether it is a further endpoint of an application with the same routes, if that one says so too. Otherwise its name decides
  */
 record ContainerLabels(
         List<Labelled> applications,
-        List<String> problems,
+        List<Problem> problems,
         List<ApplicationDefinition> closed,
         String service,
         boolean joins) {
@@ -93,13 +95,14 @@ record ContainerLabels(
         if (own.isEmpty() && enable == null && !translated) {
             return NONE;
         }
-        String subject = "container " + QuotedText.printable(container.name());
-        List<String> problems = new ArrayList<>();
-        foreign.refusals()
-                .forEach(why -> problems.add(subject + " is not served: " + why
-                        + "; give it labels of scrimp that do the same, with scrimp.domains"));
+        String shownName = QuotedText.printable(container.name());
+        List<Problem> problems = new ArrayList<>();
+        foreign.refusals().forEach(why -> problems.add(AgentProblem.CONTAINER_LABEL_UNSUPPORTED.of(shownName, why)));
         if (enable != null && !enable.equalsIgnoreCase("true")) {
-            problems.add(subject + " scrimp.enable: must be true or false, not " + QuotedText.quote(enable));
+            problems.add(AgentProblem.CONTAINER_LABEL_INVALID.of(new ConfigProblem(
+                    new ValueOrigin.Container(container.name()),
+                    PREFIX + "enable",
+                    "must be true or false, not " + QuotedText.quote(enable))));
         }
         Map<String, Map<String, String>> wanted = translated ? foreign.applications() : Map.of("", Map.of());
         List<Labelled> applications = new ArrayList<>();
@@ -114,7 +117,7 @@ record ContainerLabels(
             try {
                 applications.add(application(container, labels));
             } catch (ConfigException bad) {
-                bad.problems().forEach(problem -> problems.add(problem.toString()));
+                bad.problems().forEach(problem -> problems.add(AgentProblem.CONTAINER_LABEL_INVALID.of(problem)));
             }
             closed.add(UnreadableDefinitions.inLabels(labels, fitting(labels.getOrDefault(NAME, ""), MAX_NAME_CHARS)));
         });
@@ -135,9 +138,9 @@ record ContainerLabels(
     }
 
     /** The same labels for a container that is not served, with one more reason. */
-    ContainerLabels refused(Container container, String why) {
-        List<String> all = new ArrayList<>(problems);
-        all.add("container " + QuotedText.printable(container.name()) + " is not served: " + why);
+    ContainerLabels refused(Problem reason) {
+        List<Problem> all = new ArrayList<>(problems);
+        all.add(reason);
         return new ContainerLabels(List.of(), all, closed, service, joins);
     }
 

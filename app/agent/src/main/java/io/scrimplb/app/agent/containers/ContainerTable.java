@@ -1,5 +1,6 @@
 package io.scrimplb.app.agent.containers;
 
+import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerLabels.Labelled;
 import io.scrimplb.app.agent.containers.ContainerNetworks.Way;
@@ -8,6 +9,7 @@ import io.scrimplb.app.agent.containers.engine.Container.State;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationSettings;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Application;
@@ -57,7 +59,7 @@ final class ContainerTable {
      * @param containers the ids of those that belong to each application, whether they run or not. If some may sleep, only those
      */
     record Result(
-            List<ApplicationDefinition> applications, List<String> problems, Map<String, List<String>> containers) {
+            List<ApplicationDefinition> applications, List<Problem> problems, Map<String, List<String>> containers) {
         static final Result NONE = new Result(List.of(), List.of(), Map.of());
     }
 
@@ -322,7 +324,7 @@ final class ContainerTable {
             known.entries = new ArrayList<>();
             known.endpoints = new ArrayList<>();
         }
-        List<String> problems = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>();
         List<Entry> oldestFirst = new ArrayList<>(entries.values());
         oldestFirst.sort(Comparator.comparing((Entry entry) -> entry.container.created())
                 .thenComparing(entry -> entry.container.name()));
@@ -333,10 +335,8 @@ final class ContainerTable {
             }
             problems.addAll(entry.labels.problems());
             for (Labelled application : entry.labels.applications()) {
-                add(entry, application, now);
-                trouble(entry, application.config(), now)
-                        .ifPresent(why -> problems.add("container " + QuotedText.printable(entry.container.name())
-                                + " gets no requests: " + why));
+                String name = add(entry, application, now);
+                trouble(entry, name, application.config(), now).ifPresent(problems::add);
             }
         }
         List<ApplicationDefinition> announced = new ArrayList<>();
@@ -356,6 +356,9 @@ final class ContainerTable {
                 unclaimed(withoutEndpoint(name, known, now)).ifPresent(announced::add);
             }
             boolean sleeps = known.entries.stream().anyMatch(Entry::maySleep);
+            if (known.endpoints.isEmpty() && !sleeps) {
+                stopped(name, known, now).ifPresent(problems::add);
+            }
             containers.put(
                     name,
                     known.entries.stream()
@@ -367,7 +370,8 @@ final class ContainerTable {
         return new Result(announced, problems.stream().distinct().toList(), containers);
     }
 
-    private void add(Entry entry, Labelled application, Instant now) {
+    /** Adds a candidate, and returns the name of its application. */
+    private String add(Entry entry, Labelled application, Instant now) {
         String name = nameFor(entry, application.config());
         Known known = applications.computeIfAbsent(name, unknown -> new Known(application, now));
         if (known.owner == null || entry.labels.service().equals(known.owner)) {
@@ -375,10 +379,11 @@ final class ContainerTable {
             known.joins = entry.labels.joins();
         }
         known.candidates.add(new Candidate(entry, application));
+        return name;
     }
 
     /** Decides which candidates take part, and makes endpoints of those that are ready. */
-    private static void admit(String name, Known known, Instant now, List<String> problems) {
+    private static void admit(String name, Known known, Instant now, List<Problem> problems) {
         if (known.candidates.isEmpty()) {
             return;
         }
@@ -417,13 +422,12 @@ final class ContainerTable {
                 boolean tooOld = !known.mayBeReplacedBy(candidate)
                         || (candidate.service().equals(known.owner)
                                 && known.newerProtection().isPresent());
-                problems.add("container "
-                        + QuotedText.printable(candidate.entry().container.name())
-                        + " is not served: the application " + name + " belongs to "
-                        + QuotedText.printable(String.valueOf(serving))
-                        + ", which has other " + (sameFilters ? "domains or paths" : "filters")
-                        + "; give both the same labels, give this one another scrimp.name, or remove the other one"
-                        + (tooOld ? " and then create this one again" : ""));
+                AgentProblem code = tooOld ? AgentProblem.CONTAINER_OUTDATED : AgentProblem.CONTAINER_CONFLICT;
+                problems.add(code.of(
+                        QuotedText.printable(candidate.entry().container.name()),
+                        name,
+                        QuotedText.printable(String.valueOf(serving)),
+                        sameFilters ? "domains or paths" : "filters"));
             }
         }
     }
@@ -550,27 +554,41 @@ final class ContainerTable {
                 .withCreated(created);
     }
 
-    private static Optional<String> trouble(Entry entry, ApplicationDefinition definition, Instant now) {
+    /** Reports the newest container of an application if all its containers have been stopped for longer than a restart takes. */
+    private static Optional<Problem> stopped(String name, Known known, Instant now) {
+        Entry newest = null;
+        for (Entry entry : known.entries) {
+            if (entry.container.state() != State.STOPPED || now.isBefore(entry.since.plus(SILENT))) {
+                return Optional.empty();
+            }
+            newest = entry;
+        }
+        return newest == null
+                ? Optional.empty()
+                : Optional.of(AgentProblem.CONTAINER_STOPPED.of(QuotedText.printable(newest.container.name()), name));
+    }
+
+    private static Optional<Problem> trouble(Entry entry, String name, ApplicationDefinition definition, Instant now) {
+        String container = QuotedText.printable(entry.container.name());
         int port = definition.application().applicationPort();
         boolean tcp = definition.application().protocol().usesTcp();
         State state = entry.container.state();
         boolean late = !now.isBefore(entry.since.plus(SLOW));
         List<Way> tried = entry.isUp() && !entry.ways.containsKey(port) ? entry.tried.get(port) : null;
         if (state == State.UNHEALTHY || (state == State.STARTING && late)) {
-            return Optional.of("its health check " + (state == State.UNHEALTHY ? "fails" : "has not passed yet")
-                    + "; see its log");
+            AgentProblem code =
+                    state == State.UNHEALTHY ? AgentProblem.CONTAINER_UNHEALTHY : AgentProblem.CONTAINER_STILL_STARTING;
+            return Optional.of(code.of(container, name));
         }
         if (tried != null && tried.isEmpty()) {
-            return Optional.of("Scrimp LB has no route to it; publish its port (-p 127.0.0.1::" + port
-                    + (tcp ? "" : "/udp") + "), or run Scrimp LB in a container in the same network");
+            return Optional.of(AgentProblem.CONTAINER_UNREACHABLE.of(container, name, port + (tcp ? "" : "/udp")));
         }
         return tried == null || now.isBefore(entry.since.plus(SILENT))
                 ? Optional.empty()
-                : Optional.of((tcp ? "it accepts no connections at " : "nothing listens at ")
-                        + tried.stream()
-                                .map(way -> AddressText.of(way.address()))
-                                .collect(Collectors.joining(" or "))
-                        + "; unless it is still starting, let it listen on 0.0.0.0:" + port
-                        + ", or correct scrimp.port");
+                : Optional.of(AgentProblem.CONTAINER_PORT_CLOSED.of(
+                        container,
+                        name,
+                        tried.stream().map(way -> AddressText.of(way.address())).collect(Collectors.joining(" or ")),
+                        port));
     }
 }

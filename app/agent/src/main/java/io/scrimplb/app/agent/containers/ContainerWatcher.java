@@ -1,6 +1,7 @@
 package io.scrimplb.app.agent.containers;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerNetworks.Way;
 import io.scrimplb.app.agent.containers.ContainerTable.Port;
@@ -10,6 +11,7 @@ import io.scrimplb.app.agent.containers.engine.EngineClient.Answer;
 import io.scrimplb.app.agent.containers.engine.EngineSocket;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.SocketTable;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.schema.QuotedText;
@@ -89,7 +91,7 @@ public final class ContainerWatcher implements AutoCloseable {
 
     // For the worker.
     private final ContainerTable table;
-    private BiConsumer<List<ApplicationDefinition>, List<String>> consumer = (applications, problems) -> {};
+    private BiConsumer<List<ApplicationDefinition>, List<Problem>> consumer = (applications, problems) -> {};
     private CompletableFuture<?> subscription = CompletableFuture.completedFuture(null);
     private final Set<String> toInspect = new LinkedHashSet<>();
     private final Set<String> inspecting = new HashSet<>();
@@ -105,7 +107,7 @@ public final class ContainerWatcher implements AutoCloseable {
 
     private List<?> published = List.of();
     private String place = "";
-    private volatile Optional<String> outage = Optional.empty();
+    private volatile Optional<Problem> outage = Optional.empty();
     private boolean listed;
 
     /** Whether the containers of the first list are known. Until then, the engine's order of answers would decide who owns a name. */
@@ -130,7 +132,7 @@ public final class ContainerWatcher implements AutoCloseable {
      *
      * @param changed gets the applications and the problems, one call at a time
      */
-    public void start(BiConsumer<List<ApplicationDefinition>, List<String>> changed) {
+    public void start(BiConsumer<List<ApplicationDefinition>, List<Problem>> changed) {
         worker.execute(() -> {
             consumer = changed;
             connect();
@@ -184,7 +186,7 @@ public final class ContainerWatcher implements AutoCloseable {
                     : socket.toString();
             engine.use(socket);
         } catch (IOException e) {
-            lost(String.valueOf(e.getMessage()));
+            lost(AgentProblem.ENGINE_NOT_FOUND.of(String.valueOf(e.getMessage())));
             return;
         }
         subscription = engine.follow(new EngineClient.Events() {
@@ -201,16 +203,12 @@ public final class ContainerWatcher implements AutoCloseable {
         var unused = subscription.whenCompleteAsync((end, failure) -> lost(outage(failure)), worker);
     }
 
-    private String outage(@Nullable Throwable failure) {
+    private Problem outage(@Nullable Throwable failure) {
         String reason = failure == null ? "it has stopped" : reason(failure);
-        return "cannot follow the engine at " + QuotedText.printable(place) + " (" + reason
-                + (table.containers().isEmpty()
-                        ? "), so its containers are unknown; "
-                        : "), so containers stay as they were; ")
-                + (reason.toLowerCase(Locale.ROOT).contains("permission denied")
-                        ? "add the user " + System.getProperty("user.name")
-                                + " to the group of that socket (in a container: --group-add), and restart Scrimp LB"
-                        : "start it, or correct DOCKER_HOST or docker.socket in the configuration");
+        String socket = QuotedText.printable(place);
+        return reason.toLowerCase(Locale.ROOT).contains("permission denied")
+                ? AgentProblem.ENGINE_ACCESS_DENIED.of(socket, reason, System.getProperty("user.name"))
+                : AgentProblem.ENGINE_UNREACHABLE.of(socket, reason);
     }
 
     private static String reason(Throwable failure) {
@@ -218,7 +216,7 @@ public final class ContainerWatcher implements AutoCloseable {
                 IoErrorText.text(failure instanceof CompletionException ? failure.getCause() : failure));
     }
 
-    private void lost(String problem) {
+    private void lost(Problem problem) {
         listed = false;
         outage = Optional.of(problem);
         worker.after(RECONNECT.after(++failures), this::connect);
@@ -333,9 +331,8 @@ public final class ContainerWatcher implements AutoCloseable {
             return;
         }
         ContainerTable.Result result = surveyed ? table.result(Instant.now(), listed) : ContainerTable.Result.NONE;
-        List<String> problems = new ArrayList<>(outage.stream().toList());
-        undescribed.forEach((id, why) -> problems.add(
-                "the engine does not describe the container " + id + " (" + why + "), so it stays as it was"));
+        List<Problem> problems = new ArrayList<>(outage.stream().toList());
+        undescribed.forEach((id, why) -> problems.add(AgentProblem.CONTAINER_NOT_INSPECTED.of(id, why)));
         problems.addAll(result.problems());
         byApplication = result.containers();
         List<?> next = List.of(result.applications(), problems);

@@ -1,8 +1,10 @@
 package io.scrimplb.app.agent.containers;
 
+import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
+import io.scrimplb.app.model.schema.QuotedText;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.List;
 import java.util.Map;
@@ -32,22 +34,17 @@ final class InheritedLabels {
             .asPredicate()
             .negate();
 
-    private static final String REMEDY =
-            "set docker.trust-images to true in the configuration if you trust all your images";
-
     private InheritedLabels() {}
 
     static ContainerLabels read(Container container, Image image, Set<DockerConfig.Labels> kinds) {
+        String name = QuotedText.printable(container.name());
         ContainerLabels all = ContainerLabels.read(container, kinds);
         if (image.failure().isPresent() && !all.isEmpty()) {
             // The routes may come from the image, so they are closed only if they may be protected.
             boolean closes = !all.problems().isEmpty() || !protection(all).isEmpty();
             return (closes ? all : ContainerLabels.NONE)
-                    .refused(
-                            container,
-                            "its image cannot be inspected (" + image.failure().get()
-                                    + "), so any label may be inherited; let a socket proxy allow /images, or "
-                                    + REMEDY);
+                    .refused(AgentProblem.IMAGE_NOT_INSPECTED.of(
+                            name, image.failure().get()));
         }
         Container own = keeping(container, image, any -> false);
         if (own.equals(container)) {
@@ -60,18 +57,12 @@ final class InheritedLabels {
             // The message about a missing label would puzzle somebody who sees that label on the container.
             return all.isEmpty() || (!read.isEmpty() && read.problems().equals(all.problems()))
                     ? read
-                    : read.refused(
-                            container,
-                            "labels and variables of its image are ignored, even if the container repeats them;"
-                                    + " give it labels of its own, or scrimp.enable=false, or " + REMEDY);
+                    : read.refused(AgentProblem.IMAGE_LABELS_IGNORED.of(name));
         }
         ContainerLabels inherited = ContainerLabels.read(keeping(container, image, MAY_PROTECT), kinds);
         return inherited.problems().isEmpty() && protection(read).containsAll(protection(inherited))
                 ? read
-                : read.refused(
-                        container,
-                        "labels and variables of its image are ignored, but they may protect it;"
-                                + " override them on the container with other values, or " + REMEDY);
+                : read.refused(AgentProblem.IMAGE_PROTECTION_IGNORED.of(name));
     }
 
     /** @param kept selects the inherited labels and variables to keep, each given as {@code NAME=VALUE} */

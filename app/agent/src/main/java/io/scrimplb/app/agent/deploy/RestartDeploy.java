@@ -147,7 +147,8 @@ final class RestartDeploy implements Deploy {
 
     private void check(long nowNanos) {
         List<ApplicationDefinition> defined = host.defined().get(name);
-        Optional<String> unstarted = sleepers.failure(name);
+        Optional<String> unstarted =
+                sleepers.failure(name).map(error -> "could not be started, so its clients get 503: " + error);
         if (defined != null
                 && sleepers.isAwake(name)
                 && health.hasPassed(records.of(defined).endpoints(defined), nowNanos)) {

@@ -1,6 +1,8 @@
 package io.scrimplb.app.agent.deploy;
 
+import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.membership.HoldMode;
@@ -135,14 +137,16 @@ final class Sleeper {
         };
     }
 
-    /** Completes a sentence that begins with an application; empty unless the last start has failed. */
+    /** Returns why the last start failed, if it did. */
     Optional<String> startFailure() {
         return startFailure;
     }
 
-    /** The same for any failure. */
-    Optional<String> problem() {
-        return startFailure.or(() -> stopFailure);
+    /** Returns the last failure to start or to stop, as a problem of one of its applications. */
+    Optional<Problem> problem(String application) {
+        return startFailure
+                .map(error -> AgentProblem.WAKE_FAILED.about(application, error))
+                .or(() -> stopFailure.map(error -> AgentProblem.SLEEP_FAILED.about(application, error)));
     }
 
     void step(long nowNanos) {
@@ -206,7 +210,7 @@ final class Sleeper {
         } else if (state == State.STARTING && isStartOverdue(nowNanos)) {
             failToStart("its start takes more than " + START_LIMIT.toSeconds() + " s", nowNanos);
         } else if (failure.isPresent()) {
-            stopFailure = Optional.of("cannot be put to sleep, and goes on running: " + failure.get());
+            stopFailure = failure;
             retryNanos = nowNanos + RETRY.after(++failures).toNanos();
             startedNanos = null;
             enter(State.WARMING, nowNanos);
@@ -232,9 +236,7 @@ final class Sleeper {
             enter(State.AWAKE, nowNanos);
         } else if (isStartOverdue(nowNanos)) {
             failToStart(
-                    "it is not healthy after " + START_LIMIT.toSeconds() + " s (" + health.reason()
-                            + "); look at its log",
-                    nowNanos);
+                    "it is not healthy after " + START_LIMIT.toSeconds() + " s (" + health.reason() + ")", nowNanos);
         }
     }
 
@@ -303,7 +305,7 @@ final class Sleeper {
     }
 
     private void failToStart(String why, long nowNanos) {
-        startFailure = Optional.of("could not be started, so its clients get 503: " + why);
+        startFailure = Optional.of(why);
         retryNanos = nowNanos + RETRY.after(++failures).toNanos();
         enter(State.ASLEEP, nowNanos);
     }

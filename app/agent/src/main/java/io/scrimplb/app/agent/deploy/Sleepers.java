@@ -1,12 +1,11 @@
 package io.scrimplb.app.agent.deploy;
 
+import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.membership.HoldMode;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -55,10 +54,7 @@ final class Sleepers {
                             .put(name, records.of(defined).endpoints(defined));
                 });
             } else if (defined.stream().anyMatch(one -> one.sleep().isPresent())) {
-                found.add(
-                        problem(
-                                name,
-                                "does not sleep, because its endpoints differ in sleep-after or unit; give all of them the same"));
+                found.add(AgentProblem.SLEEP_SETTINGS_DIFFER.about(name));
             }
         });
         ofDefinitions = found;
@@ -97,13 +93,8 @@ final class Sleepers {
                 .filter(one -> Collections.disjoint(one.applications(), untouchable))
                 .forEach(one -> one.step(nowNanos));
         List<Problem> all = new ArrayList<>(ofDefinitions);
-        byApplication.forEach(
-                (name, sleeper) -> sleeper.problem().ifPresent(message -> all.add(problem(name, message))));
-        problems.set(all).begun().forEach(problem -> log.warn("{} {}", problem.object(), problem.message()));
-    }
-
-    private static Problem problem(String application, String message) {
-        return new Problem(Subject.application(application), message, Instant.now());
+        byApplication.forEach((name, sleeper) -> sleeper.problem(name).ifPresent(all::add));
+        problems.set(all).begun().forEach(problem -> log.warn("{}", problem.sentence()));
     }
 
     /** Starts an application if it is one that may sleep. */

@@ -61,7 +61,7 @@ final class ContainerLabelsTest {
         assertThat(read.problems())
                 .singleElement()
                 .asString()
-                .startsWith("container web")
+                .containsPattern("^[^:]*: (The )?container web")
                 .contains(words);
     }
 

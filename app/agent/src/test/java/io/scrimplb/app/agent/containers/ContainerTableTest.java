@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.core.process.Problem;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -151,7 +152,7 @@ final class ContainerTableTest {
         assertThat(table.result(now.plus(ContainerTable.SILENT), true).problems())
                 .singleElement()
                 .asString()
-                .contains("no connections at 172.17.0.2:80");
+                .contains("not listening on 172.17.0.2:80");
     }
 
     @Test
@@ -178,7 +179,9 @@ final class ContainerTableTest {
     }
 
     private List<String> problems() {
-        return table.result(now, connected).problems();
+        return table.result(now, connected).problems().stream()
+                .map(Problem::details)
+                .toList();
     }
 
     @ParameterizedTest
@@ -191,7 +194,7 @@ final class ContainerTableTest {
         assertThat(problems())
                 .singleElement()
                 .asString()
-                .contains("intruder is not served", "belongs to vault", "other filters");
+                .contains("intruder is not served", "belongs to vault", "different filters");
     }
 
     @Test
@@ -244,7 +247,7 @@ final class ContainerTableTest {
         table.put(blue, Image.NONE, now);
         reach();
         assertThat(after(Duration.ofDays(1))).containsExactly("site/green");
-        assertThat(problems()).singleElement().asString().contains("blue is not served", "create this one again");
+        assertThat(problems()).singleElement().asString().contains("blue is not served", "recreate this one");
 
         table.remove("blue");
         run("blue", DOMAIN, "scrimp.name=site");
@@ -278,7 +281,7 @@ final class ContainerTableTest {
 
         table.remove("vault");
         assertThat(after(Duration.ofDays(1))).containsExactly("vault?");
-        assertThat(problems()).singleElement().asString().contains("create this one again");
+        assertThat(problems()).singleElement().asString().contains("recreate this one");
 
         table.remove("open");
         run("open", DOMAIN, "scrimp.name=vault");

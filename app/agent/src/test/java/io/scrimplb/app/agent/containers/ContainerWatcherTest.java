@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.engine.EngineClient;
 import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
@@ -86,7 +87,7 @@ final class ContainerWatcherTest {
     private void startWatching() {
         watcher.start((all, found) -> {
             applications = all;
-            problems = found;
+            problems = found.stream().map(Problem::details).toList();
             announced.add(all.stream()
                     .map(ApplicationDefinition::application)
                     .map(one -> one.hasPort() ? one.identity() : one.name() + "?")
@@ -170,7 +171,7 @@ final class ContainerWatcherTest {
 
         engine.health("web-1", "unhealthy");
         awaitAnnounced("blog-web?", "other/other");
-        awaitProblem("container web-1 gets no requests: its health check fails");
+        awaitProblem("fails its health check");
     }
 
     @Test
@@ -239,7 +240,7 @@ final class ContainerWatcherTest {
 
         awaitAnnounced("hidden?", "web/web");
         assertThat(applications.get(1).application().host()).isEqualTo("127.0.0.1");
-        awaitProblem("container hidden gets no requests: Scrimp LB has no route to it; publish its port");
+        awaitProblem("Scrimp LB has no route to the container hidden");
 
         engine.state("web", "stopping", "");
         awaitAnnounced("hidden?", "web?");
@@ -252,7 +253,7 @@ final class ContainerWatcherTest {
         int before = announced.size();
 
         engine.close();
-        awaitProblem("cannot follow the engine at " + engine.socket());
+        awaitProblem("The engine at " + engine.socket());
         assertThat(watcher.hasEngineOutage()).isTrue();
         engine.destroy("web-2");
         engine.run(web("web-3"));
@@ -271,7 +272,7 @@ final class ContainerWatcherTest {
     @Test
     void anEngineThatStartsLaterIsFound() throws IOException {
         startWatching();
-        awaitProblem("start it");
+        awaitProblem("Start the engine");
 
         engine.run(web("web-1"));
         engine.listen();

@@ -198,7 +198,7 @@ class SleepTest {
                 .singleElement()
                 .extracting(Problem::message)
                 .asString()
-                .contains("cannot be put to sleep", "access denied");
+                .contains("keeps running", "access denied");
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.store.ConfigStore;
 import io.scrimplb.app.core.store.ConfigurationRules;
 import io.scrimplb.app.core.store.Document;
@@ -133,7 +134,7 @@ public final class ConfigResources {
                 "load-balancers",
                 JsonBinding.STANDARD.toTree(
                         new LoadBalancers(roster.present(), roster.away(), roster.unaccounted()), LoadBalancers.class));
-        status.problems().forEach(json.putArray("problems")::add);
+        status.problems().stream().map(Problem::details).forEach(json.putArray("problems")::add);
         return Reply.jsonLine(200, json);
     }
 

@@ -40,7 +40,9 @@ public final class CertificateFileContent {
         /** The warnings, including one if the certificate has expired, expires soon or is not valid yet. */
         public List<String> notes(Instant now) {
             List<String> all = new ArrayList<>(notes);
-            CertificateRegistry.dateProblem(certificate.chain().get(0), now).ifPresent(all::add);
+            CertificateRegistry.dateProblem(
+                            certificate.name(), certificate.chain().get(0), now)
+                    .ifPresent(problem -> all.add(problem.message()));
             return all;
         }
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.certificates;
 
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import java.time.Duration;
@@ -77,9 +78,9 @@ public final class CertificateFileWatcher implements AutoCloseable {
         Set<String> now = new HashSet<>();
         for (CertificateStatus status : registry.status()) {
             status.dateProblem().ifPresent(problem -> {
-                String line = status.name() + " " + problem;
+                String line = problem.sentence();
                 if (now.add(line) && !loggedDates.contains(line)) {
-                    LOG.warn("certificate {}: {}", status.name(), problem);
+                    LOG.warn("certificate {}: {}", status.name(), problem.message());
                 }
             });
         }
@@ -174,7 +175,12 @@ public final class CertificateFileWatcher implements AutoCloseable {
         }
 
         CertificateEntry entry() {
-            return new CertificateEntry(file.name(), Optional.ofNullable(inUse), Optional.ofNullable(problem));
+            return new CertificateEntry(
+                    file.name(),
+                    Optional.ofNullable(inUse),
+                    problem == null
+                            ? Optional.empty()
+                            : Optional.of(CoreProblem.CERTIFICATE_FILE_INVALID.about(file.name(), problem)));
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.certificates;
 
+import io.scrimplb.app.core.process.CoreProblem;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.ChallengeSpec;
 import java.security.cert.X509Certificate;
@@ -193,7 +195,7 @@ public final class CertificateRegistry {
     }
 
     private static CertificateStatus status(CertificateSource origin, CertificateEntry entry, Instant now) {
-        String problem = entry.problem().orElse(null);
+        Problem problem = entry.problem().orElse(null);
         if (entry.certificate().isEmpty()) {
             return new CertificateStatus(entry.name(), origin, List.of(), null, null, problem, null);
         }
@@ -205,21 +207,21 @@ public final class CertificateRegistry {
                 leaf.getNotBefore().toInstant(),
                 leaf.getNotAfter().toInstant(),
                 problem,
-                dateProblem(leaf, now).orElse(null));
+                dateProblem(entry.name(), leaf, now).orElse(null));
     }
 
     /** Says that a certificate has expired, expires soon or is not valid yet; empty if none of this is so. */
-    public static Optional<String> dateProblem(X509Certificate leaf, Instant now) {
+    public static Optional<Problem> dateProblem(String name, X509Certificate leaf, Instant now) {
         Instant start = leaf.getNotBefore().toInstant();
         Instant end = leaf.getNotAfter().toInstant();
         if (now.isBefore(start)) {
-            return Optional.of("is not valid before " + start);
+            return Optional.of(CoreProblem.CERTIFICATE_NOT_YET_VALID.about(name, start));
         }
         if (!now.isBefore(end)) {
-            return Optional.of("expired at " + end);
+            return Optional.of(CoreProblem.CERTIFICATE_EXPIRED.about(name, end));
         }
         Duration fifth = Duration.between(start, end).dividedBy(NEAR_PART);
         Instant near = end.minus(fifth.compareTo(NEAR_END) < 0 ? fifth : NEAR_END);
-        return now.isBefore(near) ? Optional.empty() : Optional.of("expires at " + end);
+        return now.isBefore(near) ? Optional.empty() : Optional.of(CoreProblem.CERTIFICATE_EXPIRING.about(name, end));
     }
 }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.certificates;
 
+import io.scrimplb.app.core.process.CoreProblem;
+import io.scrimplb.app.core.process.Problem;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -21,30 +23,37 @@ public record CertificateStatus(
         List<String> hosts,
         @Nullable Instant notBefore,
         @Nullable Instant notAfter,
-        @Nullable String sourceProblem,
-        @Nullable String expiry) {
-    /** What the source says while the first order is on its way, and has not failed. */
-    public static final String BEING_ORDERED = "is being ordered";
+        @Nullable Problem sourceProblem,
+        @Nullable Problem expiry) {
 
     public CertificateStatus {
         hosts = List.copyOf(hosts);
     }
 
-    /** What an operator should fix, or that the first order is on its way. */
-    public Optional<String> problem() {
-        if (sourceProblem != null && expiry != null) {
-            return Optional.of(sourceProblem + "; the one in use " + expiry);
-        }
-        return Optional.ofNullable(sourceProblem == null ? expiry : sourceProblem);
+    /** Returns whether the first order is in progress and has not failed. */
+    public boolean isBeingOrdered() {
+        return sourceProblem != null && sourceProblem.is(CoreProblem.CERTIFICATE_BEING_ORDERED);
     }
 
-    /** What an operator should fix. */
-    public Optional<String> fault() {
-        return problem().filter(problem -> !problem.equals(BEING_ORDERED));
+    /** Returns what an operator has to fix. The problem of the source, if there is one, is its cause. */
+    public Optional<Problem> fault() {
+        if (sourceProblem == null || isBeingOrdered()) {
+            return Optional.ofNullable(
+                    expiry != null && origin == CertificateSource.FILE
+                            ? expiry.withCause(CoreProblem.CERTIFICATE_FILE_OUTDATED.about(name))
+                            : expiry);
+        }
+        CoreProblem effect = notAfter == null ? CoreProblem.CERTIFICATE_MISSING : CoreProblem.CERTIFICATE_NOT_REPLACED;
+        return Optional.of((expiry == null ? effect.about(name) : expiry).withCause(sourceProblem));
+    }
+
+    /** Returns the {@link #fault}, or else a note that the first order is in progress. */
+    public Optional<Problem> problem() {
+        return isBeingOrdered() ? Optional.ofNullable(sourceProblem) : fault();
     }
 
     /** That it has expired, expires soon or is not valid yet. */
-    public Optional<String> dateProblem() {
+    public Optional<Problem> dateProblem() {
         return Optional.ofNullable(expiry);
     }
 }

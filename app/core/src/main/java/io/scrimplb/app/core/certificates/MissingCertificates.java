@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.certificates;
 
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
 import java.time.Clock;
 import java.time.Instant;
@@ -45,7 +46,7 @@ public final class MissingCertificates {
         List<String> fresh =
                 gaps.keySet().stream().filter(host -> !before.contains(host)).toList();
         if (!fresh.isEmpty()) {
-            log.warn("{}", message(fresh));
+            log.warn("{}", problem(fresh).sentence());
         }
     }
 
@@ -54,10 +55,9 @@ public final class MissingCertificates {
         update();
         return gaps.isEmpty()
                 ? List.of()
-                : List.of(new Problem(
-                        "certificates",
-                        message(List.copyOf(gaps.keySet())),
-                        gaps.values().stream().min(Instant::compareTo).orElseThrow()));
+                : List.of(problem(List.copyOf(gaps.keySet()))
+                        .withSince(
+                                gaps.values().stream().min(Instant::compareTo).orElseThrow()));
     }
 
     private void update() {
@@ -73,10 +73,10 @@ public final class MissingCertificates {
         gaps = next;
     }
 
-    private static String message(List<String> missing) {
+    private static Problem problem(List<String> missing) {
         int rest = missing.size() - MAX_LISTED;
-        return "no certificate covers " + String.join(", ", missing.subList(0, Math.min(MAX_LISTED, missing.size())))
-                + (rest > 0 ? " and " + rest + " more" : "")
-                + ", so browsers refuse the connection: add one to certificates, or turn on acme";
+        return CoreProblem.DOMAIN_WITHOUT_CERTIFICATE.of(String.join(
+                        ", ", missing.subList(0, Math.min(MAX_LISTED, missing.size())))
+                + (rest > 0 ? " and " + rest + " more" : ""));
     }
 }

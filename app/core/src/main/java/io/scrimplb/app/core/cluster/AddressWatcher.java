@@ -1,11 +1,11 @@
 package io.scrimplb.app.core.cluster;
 
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.membership.Membership;
 import java.net.InetAddress;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -108,10 +108,9 @@ public final class AddressWatcher implements AutoCloseable {
         if (!own.unreachable()) {
             problem = null;
         } else if (problem == null) {
-            String text = "no other host can reach this one at " + own.current().getHostAddress()
-                    + ": waiting for a network address";
-            problem = new Problem("address", text, Instant.now());
-            log.warn("{}", text);
+            Problem found = CoreProblem.NO_NETWORK_ADDRESS.of(own.current().getHostAddress());
+            problem = found;
+            log.warn("{}", found.sentence());
         }
     }
 

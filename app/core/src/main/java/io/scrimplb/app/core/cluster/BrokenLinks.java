@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.cluster;
 
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.membership.AddressText;
@@ -7,6 +8,7 @@ import io.scrimplb.membership.BrokenLink;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.Role;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -25,21 +27,18 @@ public final class BrokenLinks implements Supplier<List<Problem>> {
     public List<Problem> get() {
         membership
                 .get()
-                .ifPresent(cluster -> problems.set(
-                        "link",
-                        cluster.brokenLinks().stream()
-                                .filter(BrokenLink::confirmed)
-                                .map(link -> message(cluster.view().self(), link.member()))
-                                .sorted()
-                                .toList()));
+                .ifPresent(cluster -> problems.set(cluster.brokenLinks().stream()
+                        .filter(BrokenLink::confirmed)
+                        .map(link -> problem(cluster.view().self(), link.member()))
+                        .sorted(Comparator.comparing(Problem::message))
+                        .toList()));
         return problems.get();
     }
 
-    private static String message(Member self, Member other) {
-        return "the link between " + describe(self) + " and " + describe(other)
-                + " is broken, so another member passes their cluster messages on"
-                + (self.role() == other.role() ? "" : ", but no requests")
-                + ": check the firewalls and routes between these addresses, in both directions";
+    private static Problem problem(Member self, Member other) {
+        CoreProblem code =
+                self.role() == other.role() ? CoreProblem.BALANCER_LINK_BROKEN : CoreProblem.BACKEND_LINK_BROKEN;
+        return code.of(describe(self), describe(other));
     }
 
     private static String describe(Member member) {

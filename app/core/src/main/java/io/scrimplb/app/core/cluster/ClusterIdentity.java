@@ -3,6 +3,7 @@ package io.scrimplb.app.core.cluster;
 import io.scrimplb.app.core.admin.ApiTokenKey;
 import io.scrimplb.app.core.config.ClusterConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.StartException;
@@ -160,6 +161,11 @@ public final class ClusterIdentity {
                         && member.substring(prefix.length()).matches("[0-9a-f]{4}"));
     }
 
+    /** Returns a member's name without the suffix that {@code invite-backend} adds. The result is only for display. */
+    public static String displayName(String member) {
+        return member.contains("-backend-") ? member.replaceFirst("(?<=.)-backend-[0-9a-f]{4}$", "") : member;
+    }
+
     /** The id by which a load balancer is revoked; empty for a backend. */
     public String machineId() {
         return saved.key().map(MachineKey::id).orElse("");
@@ -282,13 +288,11 @@ public final class ClusterIdentity {
             unsaved = false;
             problems.set(List.of());
         } catch (IOException e) {
-            String why =
-                    "the credential of this machine cannot be saved in " + directory.path() + ": " + IoErrorText.text(e)
-                            + "; after a restart it may need a new invitation, so let this user write there";
-            log.warn(why);
+            Problem problem = CoreProblem.CREDENTIAL_NOT_SAVED.of(directory.path(), IoErrorText.text(e));
+            log.warn("{}", problem.sentence());
             unsaved = true;
             // A machine without a disk is no fault while its configuration still lets it in.
-            problems.set("credential", secrets().size() > 1 || remembersLoadBalancers() ? List.of(why) : List.of());
+            problems.set(secrets().size() > 1 || remembersLoadBalancers() ? List.of(problem) : List.of());
         }
     }
 
@@ -304,12 +308,7 @@ public final class ClusterIdentity {
                                 .joinToken()
                                 .flatMap(token -> token.grant().joinsUntil())
                                 .filter(end -> end.isBefore(now.plus(NEAR_END)))
-                                .map(
-                                        end -> new Problem(
-                                                "credential",
-                                                "its join-token " + (now.isBefore(end) ? "expires" : "has expired")
-                                                        + " at " + end
-                                                        + ", and it can save no credential of its own, so it cannot join after a later restart: give it a state directory that it can write, or a new token from 'scrimp token create'"))
+                                .map(end -> CoreProblem.JOIN_TOKEN_EXPIRING.of(end))
                                 .stream())
                 .toList();
     }

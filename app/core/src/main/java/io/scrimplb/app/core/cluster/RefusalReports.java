@@ -1,11 +1,10 @@
 package io.scrimplb.app.core.cluster;
 
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
-import java.time.Instant;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,10 +30,10 @@ public final class RefusalReports {
         problems.stream()
                 .filter(logged::add)
                 .forEach(line -> log.warn("load balancer {}: {}", loadBalancer.name(), line));
-        Subject subject = new Subject("load balancer", loadBalancer.name());
+
         Problems.Change change = reports.computeIfAbsent(loadBalancer.id(), id -> new Problems())
                 .set(problems.stream()
-                        .map(line -> new Problem(subject, line, Instant.now()))
+                        .map(line -> CoreProblem.ANNOUNCEMENT_REFUSED.about(loadBalancer.name(), line))
                         .toList());
         if (!change.ended().isEmpty() && problems().isEmpty()) {
             log.info("load balancer {}: nothing is refused any more", loadBalancer.name());

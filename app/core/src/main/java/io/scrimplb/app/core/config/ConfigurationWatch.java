@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.model.schema.ConfigProblem;
@@ -14,7 +15,7 @@ import java.util.function.Consumer;
 
 /** Reloads the configuration, and lists what keeps its file from being in force. Thread-safe. */
 public final class ConfigurationWatch {
-    private static final String FILE = "configuration file";
+
     private static final int MAX_ERRORS = 3;
 
     private final LoadedConfig started;
@@ -92,23 +93,17 @@ public final class ConfigurationWatch {
     private void publish() {
         List<Problem> all = new ArrayList<>();
         if (!errors.isEmpty()) {
-            all.add(
-                    new Problem(
-                            FILE,
-                            String.join("; ", errors.subList(0, Math.min(MAX_ERRORS, errors.size())))
-                                    + "; the process goes on with what it had, and could not start again: correct the file, and run 'scrimp reload'"));
+            all.add(CoreProblem.CONFIGURATION_INVALID.of(
+                    String.join("; ", errors.subList(0, Math.min(MAX_ERRORS, errors.size())))));
         } else if (refused) {
-            all.add(new Problem(FILE, "it is valid again, but the last reload has failed: run 'scrimp reload'"));
+            all.add(CoreProblem.CONFIGURATION_NOT_RELOADED.of());
         }
         skipped.stream()
                 .limit(MAX_ERRORS)
-                .forEach(one -> all.add(new Problem(FILE, one + "; run 'scrimp reload' afterwards").warning()));
+                .forEach(error -> all.add(CoreProblem.CONFIGURATION_PARTLY_IGNORED.of(error)));
         if (!needRestart.isEmpty()) {
-            all.add(new Problem(
-                    "restart",
-                    "the changes of " + String.join(", ", needRestart) + " are not in force: restart the "
-                            + (role == Role.BACKEND ? "backend" : "load balancer")
-                            + ", or take them back and run 'scrimp reload'"));
+            all.add(CoreProblem.RESTART_REQUIRED.of(
+                    String.join(", ", needRestart), role == Role.BACKEND ? "backend" : "load balancer"));
         }
         problems.set(all);
     }

@@ -2,6 +2,7 @@ package io.scrimplb.app.core.feature;
 
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.membership.EventFanOut;
@@ -51,8 +52,7 @@ public final class FeatureContext {
                 return source.get();
             } catch (RuntimeException | LinkageError e) {
                 failures.add(e);
-                return List.of(
-                        new Problem("status", "some problems cannot be listed; please report the error in the log"));
+                return List.of(CoreProblem.PROBLEM_LIST_INCOMPLETE.of());
             }
         });
     }

@@ -67,8 +67,12 @@ public record Problem(
     public static final Comparator<Problem> ORDER =
             Comparator.comparing(Problem::severity).thenComparing(Problem::since);
 
-    static final String NAME = "name";
-    static final String MACHINE = "machine";
+    // The parameters that have the same meaning in all templates.
+    public static final String NAME = "name";
+    public static final String MACHINE = "machine";
+
+    /** The parameter with which a problem of a container or a definition names the affected application. */
+    public static final String APPLICATION = "application";
 
     /** The most severe comes first. */
     public enum Severity {
@@ -232,7 +236,7 @@ public record Problem(
         return new Problem(code, severity, subject, values, since, replaced, key, endpoint, reporter);
     }
 
-    private Problem withArgument(String parameter, String value) {
+    public Problem withArgument(String parameter, String value) {
         Map<String, String> values = new HashMap<>(arguments);
         values.put(parameter, value);
         return new Problem(code, severity, subject, values, since, causes, key, endpoint, reporter);
@@ -241,6 +245,11 @@ public record Problem(
     /** Returns whether the problem has this code, even if it was received from another process. */
     public boolean is(ProblemCode other) {
         return code.id().equals(other.id());
+    }
+
+    /** Returns the value of a parameter, or an empty string if the code has no such parameter. */
+    public String argument(String parameter) {
+        return arguments.getOrDefault(parameter, "");
     }
 
     public boolean isError() {
@@ -286,6 +295,11 @@ public record Problem(
         return join(sentences, code.definition().hint());
     }
 
+    /** Returns the message and the hint on one line, for places where the subject is already known. */
+    public String details() {
+        return sentence("", message(), hint());
+    }
+
     /** Returns the summary, the message and the hint on one line, for logs and alerts. */
     public String sentence() {
         return sentence(summary(), message(), hint());
@@ -297,7 +311,9 @@ public record Problem(
         return summary + separator + message + (hint.isEmpty() ? "" : " Hint: " + hint);
     }
 
-    private String join(Set<String> sentences, String template) {
+    @Override public String toString() { return sentence(); }
+
+ private String join(Set<String> sentences, String template) {
         sentences.add(render(template));
         sentences.remove("");
         return String.join(" ", sentences);
@@ -310,9 +326,11 @@ public record Problem(
         for (int open = template.indexOf('{'); open >= 0; open = template.indexOf('{', position)) {
             int close = template.indexOf('}', open);
             String parameter = template.substring(open + 1, close);
-            String fallback = parameter.equals(NAME) ? subject.name() : "this machine";
+            String fallback = parameter.equals(NAME) ? subject.name() : open == 0 ? "This machine" : "this machine";
             text.append(template, position, open).append(arguments.getOrDefault(parameter, fallback));
-            position = close + 1;
+            // A quoted error may bring its own final punctuation.
+ boolean ended = !text.isEmpty() && ".?!".indexOf(text.charAt(text.length() - 1)) >= 0;
+ position = close + (ended && template.startsWith(".", close + 1) ? 2 : 1);
         }
         return text.append(template, position, template.length()).toString();
     }

@@ -33,6 +33,11 @@ public interface ProblemCode {
             return new Definition(severity, kind, summary, message, hint, newCondition);
         }
 
+        /** Returns whether the summary names the machine that has the problem. */
+        public boolean isAboutMachine() {
+            return summary.contains('{' + Problem.MACHINE + '}');
+        }
+
         /** Returns the names of the parameters, in the order in which their arguments are passed. */
         public List<String> parameters() {
             List<String> names = new ArrayList<>();
@@ -58,12 +63,30 @@ public interface ProblemCode {
         }
     }
 
+    /** A part of the program that has codes of its own. */
+    interface Catalogue {
+        /** Returns the codes. It is called only when needed, so that the catalogue is not loaded at startup. */
+        default List<ProblemCode> problemCodes() {
+            return List.of();
+        }
+    }
+
     static Definition error(String kind, String summary, String message, String hint) {
         return new Definition(Severity.ERROR, kind, summary, message, hint, "");
     }
 
     static Definition warning(String kind, String summary, String message, String hint) {
         return new Definition(Severity.WARNING, kind, summary, message, hint, "");
+    }
+
+    /** Defines the result of an inconclusive check. */
+    static Definition unknown(String kind, String message, String hint) {
+        return new Definition(Severity.UNKNOWN, kind, "", message, hint, "");
+    }
+
+    /** Defines the result of a check that passed. */
+    static Definition passed(String kind, String message) {
+        return new Definition(Severity.OK, kind, "", message, "", "");
     }
 
     String name();

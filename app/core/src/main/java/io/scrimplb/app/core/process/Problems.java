@@ -37,11 +37,6 @@ public final class Problems implements Supplier<List<Problem>> {
         return change;
     }
 
-    /** As {@link #set(Collection)}, for problems that all have the same subject without a name. */
-    public Change set(String kind, Collection<String> messages) {
-        return set(messages.stream().map(message -> new Problem(kind, message)).toList());
-    }
-
     /** Adds a problem whose end nobody reports, or renews its time. For a source that does not call {@link #set}. */
     public synchronized void report(Problem problem) {
         String key = problem.identity();

@@ -12,6 +12,10 @@ public record Subject(String kind, String name) {
     /** A file in {@code application-config-dir}. The name is that of an application that goes on with its last valid content, or empty. */
     public static final String APPLICATION_FILE = "application-config-dir";
 
+    public boolean isApplication() {
+        return kind.equals(APPLICATION);
+    }
+
     public static Subject application(String name) {
         return new Subject(APPLICATION, name);
     }

@@ -3,10 +3,9 @@ package io.scrimplb.app.core.store;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.AppMetrics;
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.app.core.process.Subject;
-import java.time.Instant;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -58,16 +57,9 @@ public interface ConfigStore extends Feature {
 
     /** What a person has to decide or fix so that all load balancers keep the same configuration. Never blocks. */
     private List<Problem> problems() {
-        Stream<Problem> conflicts = current().conflicting().stream()
-                .map(key -> new Problem(
-                        new Subject("configuration conflict", key.toString()),
-                        key + " got two values for one key, and only the later one counts; decide"
-                                + " at /api/v1/config/" + key + "/conflicts",
-                        Instant.now()));
-        return Stream.concat(
-                        conflicts,
-                        status().problems().stream().map(message -> new Problem("shared configuration", message)))
-                .toList();
+        Stream<Problem> conflicts =
+                current().conflicting().stream().map(key -> CoreProblem.CONFIGURATION_CONFLICT.about(key.toString()));
+        return Stream.concat(conflicts, status().problems().stream()).toList();
     }
 
     /** Closes the store, because no other load balancer would receive the changes that it accepts from now on. */

@@ -1,15 +1,16 @@
 package io.scrimplb.app.core.store;
 
+import io.scrimplb.app.core.process.Problem;
 import java.util.List;
 import java.util.Optional;
 
 /**
  * How the shared configuration is kept.
  *
- * @param problems what an operator should know, one line each
+ * @param problems what an operator should know
  * @param following how this load balancer follows the database; empty for the embedded store
  */
-public record StoreStatus(List<String> problems, Optional<Following> following) {
+public record StoreStatus(List<Problem> problems, Optional<Following> following) {
     /** How changes of the database reach a load balancer, the best way first. */
     public enum Way {
         /** The database notifies it. */
@@ -26,7 +27,7 @@ public record StoreStatus(List<String> problems, Optional<Following> following) 
     public record Following(Way way, long serial) {}
 
     /** The status of a store without a database. */
-    public StoreStatus(List<String> problems) {
+    public StoreStatus(List<Problem> problems) {
         this(problems, Optional.empty());
     }
 

@@ -4,6 +4,7 @@ import static io.scrimplb.testing.Patience.PROMPTLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.testing.CapturedLog;
 import java.io.IOException;
@@ -68,7 +69,7 @@ class CertificateFileWatcherTest {
     }
 
     private String problem() {
-        return registry.status().get(0).problem().orElse("");
+        return registry.status().get(0).problem().map(Problem::message).orElse("");
     }
 
     private void awaitProblem(String words) {
@@ -177,10 +178,10 @@ class CertificateFileWatcherTest {
     void expiredAndExpiringCertificatesAreInTheStatus() throws IOException {
         authority.issueFor(Duration.ofHours(1), "a.example.com").write(chain, key);
         follow();
-        assertThat(problem()).startsWith("expires at ");
+        assertThat(problem()).startsWith("The certificate expires at ");
         authority.issueFor(Duration.ofHours(-1), "a.example.com").write(chain, key);
         follow();
-        assertThat(problem()).startsWith("expired at ");
+        assertThat(problem()).startsWith("The certificate expired at ");
         assertThat(registry.material().certificates()).hasSize(1);
         authority.issueFor(Duration.ofDays(50), "a.example.com").write(chain, key);
         follow();
@@ -197,7 +198,7 @@ class CertificateFileWatcherTest {
                     List.of(CertificateEntry.of(new CertificateSpec(
                             "late.example.com", issued.chain(), issued.pair().getPrivate()))));
             await().atMost(PROMPTLY)
-                    .until(() -> !log.lines("certificate late.example.com: expires at")
+                    .until(() -> !log.lines("certificate late.example.com: The certificate expires at")
                             .isEmpty());
         }
     }

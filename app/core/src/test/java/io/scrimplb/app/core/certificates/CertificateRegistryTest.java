@@ -2,6 +2,8 @@ package io.scrimplb.app.core.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.ChallengeSpec;
 import java.time.Clock;
@@ -97,9 +99,11 @@ class CertificateRegistryTest {
         List<TlsMaterial> told = new ArrayList<>();
         registry.listen(told::add);
         assertThat(told).hasSize(1);
-        registry.replace(CertificateSource.ACME, List.of(CertificateEntry.missing("a.test", "does not resolve")));
+        registry.replace(
+                CertificateSource.ACME,
+                List.of(CertificateEntry.missing("a.test", TestProblems.of("certificate", "does not resolve"))));
         assertThat(told).hasSize(1);
-        assertThat(registry.status().get(0).problem()).contains("does not resolve");
+        assertThat(registry.status().get(0).problem().map(Problem::message)).contains("does not resolve");
 
         CertificateSpec issued = certificate("a.test");
         registry.replace(CertificateSource.ACME, List.of(CertificateEntry.of(issued)));

@@ -22,7 +22,7 @@ class MissingCertificatesTest {
                 .singleElement()
                 .extracting(Problem::message)
                 .asString()
-                .startsWith("no certificate covers blog.example.com, so browsers refuse the connection");
+                .startsWith("No certificate covers blog.example.com, so browsers refuse the connection");
 
         file("*.example.com", "*.shop.example.com");
         assertThat(gaps.problems()).isEmpty();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.process.TestProblems;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -83,7 +84,7 @@ final class FeaturesTest {
         context.addProblems(() -> {
             throw new IllegalStateException("in a test");
         });
-        context.addProblems(() -> List.of(new Problem("dns", "port in use")));
+        context.addProblems(() -> List.of(TestProblems.of("dns", "port in use")));
 
         assertThat(context.problems()).extracting(Problem::object).containsExactly("status", "dns");
     }

@@ -12,8 +12,8 @@ final class ProblemsTest {
     void reportedProblemsAreLimitedInNumberAndTime() {
         Problems problems = new Problems();
         IntStream.rangeClosed(0, Problems.MAX_REPORTED)
-                .forEach(i -> problems.report(new Problem("cluster", "no. " + i, Instant.EPOCH)));
-        Problem renewed = new Problem("cluster", "no. 5");
+                .forEach(i -> problems.report(TestProblems.of("cluster", "no. " + i, Instant.EPOCH)));
+        Problem renewed = TestProblems.of("cluster", "no. 5");
         problems.report(renewed);
 
         assertThat(problems.get())
@@ -25,9 +25,9 @@ final class ProblemsTest {
     @Test
     void aProblemKeepsItsFirstTimeOnlyWhileItLasts() {
         Problems problems = new Problems();
-        Problem first = new Problem("dns", "port in use", Instant.EPOCH);
-        Problem again = new Problem("dns", "port in use");
-        Problem other = new Problem(Subject.application("blog"), "port in use", Instant.now());
+        Problem first = TestProblems.of("dns", "port in use", Instant.EPOCH);
+        Problem again = TestProblems.of("dns", "port in use");
+        Problem other = TestProblems.of(Subject.application("blog"), "port in use", Instant.now());
         problems.set(List.of(first));
 
         assertThat(problems.set(List.of(other, again, again)).begun()).containsExactly(other);

@@ -200,11 +200,10 @@ public final class FileServer implements LocalServer {
             return Response.of(HttpResponseStatus.NOT_FOUND);
         }
         if (cause instanceof TemporaryFiles.NoSpaceException) {
-            ofDisk.set(String.valueOf(cause.getMessage()));
+            ofDisk.set(FilesProblem.TEMPORARY_SPACE_EXHAUSTED.of(String.valueOf(cause.getMessage())));
             return Response.of(HttpResponseStatus.INSUFFICIENT_STORAGE);
         }
-        ofDisk.set("cannot read a file in " + settings.dir() + " (" + IoErrorText.text(cause)
-                + "): check the disk, and the limit of open files (ulimit -n)");
+        ofDisk.set(FilesProblem.FILE_UNREADABLE.of(settings.dir(), IoErrorText.text(cause)));
         return Response.of(HttpResponseStatus.INTERNAL_SERVER_ERROR);
     }
 
@@ -220,21 +219,21 @@ public final class FileServer implements LocalServer {
     }
 
     @Override
-    public Optional<String> checkPaths() {
+    public Optional<Problem> checkPaths() {
         try {
             DocumentRoot root = new DocumentRoot(settings);
             root.names(root.find("/").orElseThrow(() -> new IOException("not a directory")), 0);
             if (settings.fallback().isPresent()
                     && root.findFile(RequestPath.bytesOf(settings.fallback().get()))
                             .isEmpty()) {
-                return Optional.of("has no file " + settings.fallback().get() + " in " + settings.dir()
-                        + ": create it, or correct fallback");
+                return Optional.of(FilesProblem.FALLBACK_FILE_MISSING.of(
+                        settings.fallback().get(), settings.dir()));
             }
         } catch (IOException e) {
-            return Optional.of("cannot serve " + settings.dir() + " (" + IoErrorText.text(e) + "): "
-                    + HiddenHomes.advice(settings.dir())
-                            .orElse("create it as a directory, and let the user " + System.getProperty("user.name")
-                                    + " read it"));
+            String error = IoErrorText.text(e);
+            return Optional.of(HiddenHomes.problem(settings.dir(), error)
+                    .orElse(FilesProblem.DIRECTORY_UNREADABLE.of(
+                            settings.dir(), error, System.getProperty("user.name"))));
         }
         return php.flatMap(PhpServer::check);
     }

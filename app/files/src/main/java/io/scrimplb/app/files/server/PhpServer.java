@@ -85,8 +85,7 @@ final class PhpServer {
                 ? new HostPort(host.getHostString(), host.getPort()).toString()
                 : "unix:" + address;
         stopped = !UnixSockets.isBusy(cause) && !(cause instanceof ConnectTimeoutException);
-        problem.set("cannot reach php-fpm at " + shown + " (" + IoErrorText.text(cause)
-                + "), so its scripts answer 502: start php-fpm, or correct files.php");
+        problem.set(FilesProblem.PHP_UNREACHABLE.of(shown, IoErrorText.text(cause)));
     }
 
     void reached() {
@@ -109,7 +108,7 @@ final class PhpServer {
     }
 
     /** Looks at the socket. After a failure it also tries to connect, because load balancers may send no requests here any more. */
-    Optional<String> check() {
+    Optional<Problem> check() {
         if (loop != null && (stopped || problem().isPresent())) {
             probe(loop);
         }

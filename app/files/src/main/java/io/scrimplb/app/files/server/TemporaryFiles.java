@@ -37,7 +37,7 @@ public final class TemporaryFiles {
         private static final long serialVersionUID = 1;
 
         NoSpaceException(Path directory, String reason) {
-            super("cannot keep an upload or a listing in " + directory + " (" + reason + "): make room there");
+            super("cannot keep an upload or a listing in " + directory + " (" + reason + ")");
         }
     }
 

@@ -165,7 +165,7 @@ final class DnsServer implements AutoCloseable {
         if (!binding.awaitUninterruptibly().isSuccess()) {
             throw new IOException("dns.address " + AddressText.of(address) + " cannot be bound ("
                     + IoErrorText.text(binding.cause())
-                    + "); if another name server such as systemd-resolved has the port, name one address of this host");
+                    + ")");
         }
         return binding.channel();
     }

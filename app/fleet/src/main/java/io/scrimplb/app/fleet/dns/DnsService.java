@@ -10,6 +10,7 @@ import io.scrimplb.app.core.peers.Topic;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.DnsConfig;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
@@ -272,7 +273,7 @@ public final class DnsService implements AutoCloseable {
         answeredChallenges = wanted;
         answers = next;
         boolean settled = live.isSettled(now);
-        badAnswers.set("dns", settled ? live.fault().stream().toList() : List.of());
+        badAnswers.set(settled ? live.fault().stream().toList() : List.of());
         // One that fails has passed the duty on, but tries until it succeeds, which ends its problem.
         boolean updates = (updater != null && updater.problem().isPresent())
                 || live.updater(view, now)
@@ -292,8 +293,9 @@ public final class DnsService implements AutoCloseable {
             notBound.set(List.of());
         } catch (IOException e) {
             if (notBound.get().isEmpty()) {
-                log.warn("{}", e.getMessage());
-                notBound.set("dns", List.of(String.valueOf(e.getMessage())));
+                Problem problem = FleetProblem.DNS_PORT_NOT_BOUND.of(String.valueOf(e.getMessage()));
+                log.warn("{}", problem.details());
+                notBound.set(List.of(problem));
             }
         }
     }

@@ -1,6 +1,8 @@
 package io.scrimplb.app.fleet.dns;
 
 import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.membership.Member;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;
@@ -115,10 +117,9 @@ final class LiveBalancers {
     }
 
     /** What an operator should know about the answers. */
-    Optional<String> fault() {
+    Optional<Problem> fault() {
         if (!anyLive) {
-            return Optional.of(
-                    "no load balancer is ready, so clients get the last known addresses, if any; see /readyz of each");
+            return Optional.of(FleetProblem.DNS_NO_READY_BALANCER.of());
         }
         // Only private ones are what a private network wants.
         return answers.keySet().stream()
@@ -128,8 +129,7 @@ final class LiveBalancers {
                                         other.getClass() == address.getClass() && !PrivateAddresses.isPrivate(other)))
                 .map(InetAddress::getHostAddress)
                 .min(Comparator.naturalOrder())
-                .map(address -> "clients get the private address " + address
-                        + " among public ones; set dns.public-addresses or dns.hand-out on that load balancer");
+                .map(address -> FleetProblem.DNS_PRIVATE_ADDRESS.of(address));
     }
 
     /** Whether clients would have somewhere else to go without a member. */

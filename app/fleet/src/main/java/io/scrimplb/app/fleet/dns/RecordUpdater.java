@@ -7,6 +7,7 @@ import io.scrimplb.app.core.dnsprovider.RecordStore;
 import io.scrimplb.app.core.dnsprovider.RecordStore.RecordSet;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.DnsConfig;
 import io.scrimplb.seed.io.Backoff;
 import io.scrimplb.seed.io.IoErrorText;
@@ -111,12 +112,11 @@ public final class RecordUpdater {
         } catch (IOException | RuntimeException e) {
             written = Set.of();
             attempts++;
-            String message = "the records of " + config.name()
-                    + " cannot be updated, so clients may get old addresses: " + IoErrorText.text(e);
+            Problem failure = FleetProblem.DNS_UPDATE_FAILED.of(config.name(), IoErrorText.text(e));
             if (problem().isEmpty()) {
-                log.warn("{}", message);
+                log.warn("{}", failure.sentence());
             }
-            problems.set("dns", List.of(message));
+            problems.set(List.of(failure));
         }
     }
 

@@ -128,7 +128,7 @@ final class ChangeLog {
         String refusal = "the change of " + revision.key() + " by " + revision.author() + " at " + revision.time()
                 + " is not valid, so "
                 + (valid.flatMap(Revision::content).isPresent() ? "the revision before stays" : "it has no effect")
-                + "; correct it in the database: " + reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARS));
+                + ": " + reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARS));
         return new Mirror.Entry(revision.key(), latest.serial(), valid, Optional.of(QuotedText.printable(refusal)));
     }
 

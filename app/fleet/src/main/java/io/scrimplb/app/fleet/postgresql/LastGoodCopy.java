@@ -2,7 +2,9 @@ package io.scrimplb.app.fleet.postgresql;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.app.core.process.Difference;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -47,7 +49,7 @@ final class LastGoodCopy {
     /** What the first file has. */
     private Mirror base = Mirror.EMPTY;
 
-    private volatile Optional<String> problem = Optional.empty();
+    private volatile Optional<Problem> problem = Optional.empty();
 
     /** @param state directory for all state of this process */
     LastGoodCopy(StateDirectory state) {
@@ -123,12 +125,11 @@ final class LastGoodCopy {
             written = Optional.of(mirror);
             problem = Optional.empty();
         } catch (IOException e) {
-            problem = Optional.of("the last good copy " + file() + " cannot be written (" + IoErrorText.text(e)
-                    + "), so a start without the database would miss changes");
+            problem = Optional.of(FleetProblem.DATABASE_COPY_NOT_SAVED.of(file(), IoErrorText.text(e)));
         }
     }
 
-    Optional<String> problem() {
+    Optional<Problem> problem() {
         return problem;
     }
 

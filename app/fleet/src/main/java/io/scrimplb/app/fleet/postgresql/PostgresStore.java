@@ -7,6 +7,7 @@ import io.scrimplb.app.core.peers.PauseDetector;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.StateDirectory;
@@ -20,6 +21,7 @@ import io.scrimplb.app.core.store.SaveResult;
 import io.scrimplb.app.core.store.StoreException;
 import io.scrimplb.app.core.store.StoreStatus;
 import io.scrimplb.app.core.store.StoreStatus.Way;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.database.Database;
 import java.time.Duration;
@@ -89,7 +91,7 @@ public final class PostgresStore implements ConfigStore {
     // Only for the thread of the store.
     private final PeerExchange exchange;
     private final List<PendingSave> pendingSaves = new ArrayList<>();
-    private List<String> refusals = List.of();
+    private List<Problem> refusals = List.of();
     private Way logged = Way.PUSH;
     private long notPullingAt = ChangeLogFollower.millis();
 
@@ -225,11 +227,14 @@ public final class PostgresStore implements ConfigStore {
             return;
         }
         List<String> all = mirror.refusals();
-        List<String> shown = new ArrayList<>(all.subList(0, Math.min(all.size(), MAX_REFUSALS)));
+        List<Problem> shown = new ArrayList<>();
+        all.stream().limit(MAX_REFUSALS).forEach(error -> shown.add(FleetProblem.DATABASE_DOCUMENT_INVALID.of(error)));
         if (all.size() > MAX_REFUSALS) {
-            shown.add((all.size() - MAX_REFUSALS) + " more documents in the database are not valid");
+            shown.add(FleetProblem.DATABASE_MORE_DOCUMENTS_INVALID.of(all.size() - MAX_REFUSALS));
         }
-        shown.stream().filter(line -> !refusals.contains(line)).forEach(line -> LOG.warn("{}", line));
+        shown.stream()
+                .filter(problem -> !refusals.contains(problem))
+                .forEach(problem -> LOG.warn("{}", problem.sentence()));
         refusals = shown;
         synchronized (listeners) {
             published = mirror;
@@ -246,7 +251,7 @@ public final class PostgresStore implements ConfigStore {
         } else {
             now = documents.isPushBroken() ? Way.PULL : Way.PUSH;
         }
-        List<String> problems = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>();
         if (now != Way.PUSH) {
             problems.add(explain(now, failure.orElse("")));
         }
@@ -258,7 +263,7 @@ public final class PostgresStore implements ConfigStore {
             if (now == Way.PUSH) {
                 LOG.info("the database pushes its changes again");
             } else {
-                LOG.warn("{}", problems.get(0));
+                LOG.warn("{}", problems.get(0).sentence());
             }
         }
         copy.problem().ifPresent(problems::add);
@@ -266,16 +271,15 @@ public final class PostgresStore implements ConfigStore {
         status = new StoreStatus(problems, Optional.of(new StoreStatus.Following(now, published.serial())));
     }
 
-    private String explain(Way fallback, String failure) {
-        if (fallback == Way.PULL) {
-            return "notifications of the database do not arrive, so this load balancer pulls changes every "
-                    + pullInterval.toSeconds() + " s; look for a firewall or a connection pool on the way";
-        }
-        String follows = hasCopy()
-                ? "this load balancer serves its last good copy"
-                : "this load balancer has no copy, and runs without the shared configuration";
-        return "the database cannot be used (" + failure + "); "
-                + (fallback == Way.CLUSTER ? "changes come from other load balancers" : follows);
+    private Problem explain(Way fallback, String failure) {
+        return switch (fallback) {
+            case PULL -> FleetProblem.DATABASE_NOTIFICATIONS_LOST.of(pullInterval.toSeconds());
+            case CLUSTER -> FleetProblem.DATABASE_UNREACHABLE.of(failure);
+            default ->
+                hasCopy()
+                        ? FleetProblem.DATABASE_DOWN.of(failure)
+                        : FleetProblem.DATABASE_DOWN_WITHOUT_COPY.of(failure);
+        };
     }
 
     /** Answers the author of a change if all have it, or the time is over. */

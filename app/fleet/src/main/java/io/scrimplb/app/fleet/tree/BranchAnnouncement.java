@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.tree;
 
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.routing.registry.ClosedPath;
 import io.scrimplb.app.routing.registry.ExportedUpstream;
@@ -32,7 +34,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -40,9 +41,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a child announces to its parents: one endpoint for each version of each application that it serves.
  *
- * @param problems what is left out or cannot be served, and why, one line each
+ * @param problems what is left out or cannot be served, and why
  */
-public record BranchAnnouncement(List<Application> applications, List<String> problems) {
+public record BranchAnnouncement(List<Application> applications, List<Problem> problems) {
 
     /** The range of {@link Application#weight}. Parents use the sum in the branch. */
     private static final int MAX_PLAIN_WEIGHT = 1_000;
@@ -110,27 +111,24 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
             Map<ParentPorts.Key, Integer> ports,
             Map<EndpointName, Fitness> unfit) {
         List<Application> applications = new ArrayList<>();
-        List<String> problems = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>();
         Map<String, String> programs = sharedPrograms(served);
         for (ExportedUpstream application : served) {
-            Consumer<String> problem = line -> problems.add("application " + application.name() + " " + line);
 
             List<String> path = path(application, self);
-            Optional<Routes> routes = routes(application, problem);
+            Optional<Routes> routes = routes(application, problems);
             ApplicationOptions.Content content = content(application, programs.get(application.name()));
             if (application.versions().size() > Branch.MAX_VERSIONS) {
-                problem.accept("has more than " + Branch.MAX_VERSIONS + " versions; the others are not announced");
+                problems.add(FleetProblem.BRANCH_TOO_MANY_VERSIONS.of(application.name(), Branch.MAX_VERSIONS));
             }
             if (needsClientCertificate(application)) {
-                problem.accept("has client-ca, but only the top of a tree can ask for a certificate, so the clients of"
-                        + " the parents get 503: set that filter at the top instead");
+                problems.add(FleetProblem.BRANCH_CLIENT_CA.of(application.name()));
             }
             for (ExportedUpstream.Version version :
                     application.versions().stream().limit(Branch.MAX_VERSIONS).toList()) {
                 Integer port = ports.get(new ParentPorts.Key(application.name(), version.text()));
                 if (port == null) {
-                    problem.accept("is not announced in full: parents.ports has no free port, or "
-                            + ParentPorts.MAX_PORTS + " are in use");
+                    problems.add(FleetProblem.PARENT_PORTS_EXHAUSTED.of(application.name(), ParentPorts.MAX_PORTS));
                 } else if (routes.isPresent()) {
                     branch(application, version, path, unfit)
                             .ifPresent(branch -> applications.add(
@@ -274,10 +272,9 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
     private record Routes(List<String> domains, List<String> paths) {}
 
     /** An announcement has the same paths on all its domains. To join different ones would claim routes that are not served. */
-    private static Optional<Routes> routes(ExportedUpstream application, Consumer<String> problem) {
+    private static Optional<Routes> routes(ExportedUpstream application, List<Problem> problems) {
         if (application.onOtherPorts()) {
-            problem.accept("has several listen ports, and only the routes of " + application.port()
-                    + " are announced: give all its backends the same listen-port");
+            problems.add(FleetProblem.BRANCH_PORTS_DIFFER.of(application.name(), application.port()));
         }
         if (application.protocol().takesWholePort()) {
             return Optional.of(new Routes(List.of(), List.of("/")));
@@ -296,8 +293,7 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
                         group.getValue().contains(Claims.ANY_DOMAIN) ? List.of() : group.getValue(),
                         List.copyOf(group.getKey())));
         if (byPaths.size() > 1) {
-            problem.accept(
-                    "has different paths on its domains, and only some domains are announced: give all its backends the same domains and paths");
+            problems.add(FleetProblem.BRANCH_PATHS_DIFFER.of(application.name()));
         }
         return largest;
     }

@@ -1,9 +1,10 @@
 package io.scrimplb.app.fleet.tree;
 
 import io.scrimplb.app.core.cluster.RefusalReports;
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
@@ -19,8 +20,6 @@ final class ParentProblems {
 
     private static final Logger log = LoggerFactory.getLogger(ParentProblems.class);
 
-    private static final String OBJECT = "parents";
-
     /** Lines about applications that are not announced. Members cause them. */
     private static final int MAX_LEFT_OUT = 20;
 
@@ -30,10 +29,7 @@ final class ParentProblems {
     private Optional<Problem> missing = Optional.of(noParent());
 
     private static Problem noParent() {
-        return new Problem(
-                OBJECT,
-                "no parent is found: check load-balancer-config.parents, and that a parent runs",
-                Instant.now());
+        return FleetProblem.PARENT_NOT_FOUND.of().withSince(Instant.now());
     }
 
     synchronized void viewChanged(ClusterView view) {
@@ -48,19 +44,19 @@ final class ParentProblems {
     }
 
     /** Takes all that this load balancer does not announce. Logs each new line. */
-    synchronized void leftOut(List<String> lines) {
-        leftOut.set(OBJECT, lines.stream().distinct().limit(MAX_LEFT_OUT).toList())
+    synchronized void leftOut(List<Problem> problems) {
+        leftOut.set(problems.stream().distinct().limit(MAX_LEFT_OUT).toList())
                 .begun()
-                .forEach(problem -> log.warn("{}: {}", OBJECT, problem.message()));
+                .forEach(problem -> log.warn("{}", problem.sentence()));
     }
 
     synchronized void problemFound(String message) {
-        fromCluster.report(new Problem(new Subject("cluster", "of the parents"), message, Instant.now()));
+        fromCluster.report(CoreProblem.CLUSTER_TROUBLE.about("of the parents", message));
     }
 
     /** Takes the reason why no parent is found. */
     synchronized void notFound(String message) {
-        missing = missing.map(known -> new Problem(OBJECT, message, known.since()));
+        missing = missing.map(known -> known.withCause(CoreProblem.CLUSTER_NOT_FOUND.of(message)));
     }
 
     synchronized List<Problem> list() {
@@ -68,8 +64,10 @@ final class ParentProblems {
         missing.ifPresent(all::add);
         all.addAll(fromCluster.recent(Instant.now()));
         refusals.problems()
-                .forEach(refused ->
-                        all.add(new Problem(OBJECT, refused.object() + ": " + refused.message(), refused.since())));
+                .forEach(refused -> all.add(FleetProblem.PARENT_REFUSES
+                        .of(refused.subject().name())
+                        .withCause(refused)
+                        .withSince(refused.since())));
         return all;
     }
 }

@@ -11,6 +11,7 @@ import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.VirtualIpConfig;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
@@ -205,14 +206,13 @@ public final class VirtualIp implements Feature {
     }
 
     private void report(boolean link) {
-        List<String> found = List.of();
+        List<Problem> found = List.of();
         if (!link) {
-            found = List.of(name + " cannot be used here, because " + device + " is down or has no carrier");
+            found = List.of(FleetProblem.VIRTUAL_IP_LINK_DOWN.of(name, device));
         } else if (probe != null && probe.keepsBeingAnswered()) {
-            found = List.of(name + " is left to a host that answers for it on " + device + " but is not heard in the"
-                    + " cluster; check the connection to the other load balancers, and that no other host uses it");
+            found = List.of(FleetProblem.VIRTUAL_IP_IN_USE.of(name, device));
         }
-        obstacles.set("virtual IP", found).begun().forEach(problem -> log.warn("the virtual IP {}", problem.message()));
+        obstacles.set(found).begun().forEach(problem -> log.warn("{}", problem.details()));
     }
 
     private boolean isFit(long now) {
@@ -307,10 +307,9 @@ public final class VirtualIp implements Feature {
             backingOff = true;
         }
         if (problems.recent(Instant.now()).isEmpty()) {
-            String message =
-                    name + " cannot be taken, so it is left to another load balancer: " + IoErrorText.text(fault);
-            log.warn("the virtual IP {}", message);
-            problems.report(new Problem("virtual IP", message));
+            Problem problem = FleetProblem.VIRTUAL_IP_NOT_TAKEN.of(name, IoErrorText.text(fault));
+            log.warn("{}", problem.message());
+            problems.report(problem);
         }
     }
 

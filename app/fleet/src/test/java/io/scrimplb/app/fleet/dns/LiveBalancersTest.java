@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.dns.DnsHeartbeat.Duty;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
@@ -95,7 +96,7 @@ class LiveBalancersTest {
 
         heartbeats.put(C, unready());
         assertThat(after(60)).containsExactly(3);
-        assertThat(live.fault().orElseThrow()).startsWith("no load balancer is ready");
+        assertThat(live.fault().orElseThrow()).isEqualTo(FleetProblem.DNS_NO_READY_BALANCER.of());
     }
 
     @Test
@@ -160,7 +161,7 @@ class LiveBalancersTest {
                 new DnsHeartbeat(
                         List.of(ip("10.0.0.1"), ip("2001:db8::1")), 1, false, Duty.NONE, 0, Map.of(), Map.of()));
         after(1);
-        assertThat(live.fault().orElseThrow()).contains("private address 10.0.0.1");
+        assertThat(live.fault().orElseThrow()).isEqualTo(FleetProblem.DNS_PRIVATE_ADDRESS.of("10.0.0.1"));
 
         heartbeats.put(B, unready());
         heartbeats.put(C, unready());

@@ -235,7 +235,7 @@ class RecordUpdaterTest {
                 "{'action': {'id': 7, 'status': 'error', 'error': {'code': 'locked', 'message': 'zone is locked'}}}",
                 "192.0.2.1");
 
-        assertThat(updater.problem().orElseThrow().message()).endsWith("did not succeed: zone is locked");
+        assertThat(updater.problem().orElseThrow().argument("error")).endsWith("did not succeed: zone is locked");
     }
 
     @Test
@@ -244,7 +244,7 @@ class RecordUpdaterTest {
                 keepAt(url -> new DnsProvider.DigitalOcean(url, "wrong-token"), Map.of(), "", "192.0.2.1");
         RecordUpdater astray = keepAt(url -> new DnsProvider.DigitalOcean(url, TOKEN), Map.of(), "", "192.0.2.1");
 
-        assertThat(refused.problem().orElseThrow().message()).endsWith("got status 401: bad Bearer ***");
+        assertThat(refused.problem().orElseThrow().argument("error")).endsWith("got status 401: bad Bearer ***");
         assertThat(astray.problem().orElseThrow().message()).contains("check the url");
         assertThat(changes).isEmpty();
         URI url = URI.create("https://a.test");
@@ -270,7 +270,7 @@ class RecordUpdaterTest {
 
         assertThat(Files.readAllLines(calls))
                 .containsExactly("lb.example.com A 10 192.0.2.1 192.0.2.2", "lb.example.com AAAA 10");
-        assertThat(updater.problem().orElseThrow().message()).endsWith("exited with status 3: no");
+        assertThat(updater.problem().orElseThrow().argument("error")).endsWith("exited with status 3: no");
     }
 
     @Test

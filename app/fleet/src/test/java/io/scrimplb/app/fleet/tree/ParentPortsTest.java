@@ -104,7 +104,11 @@ class ParentPortsTest {
         int first = open(serve(ports, "a")).get(0);
 
         assertThat(ports.giveUpBusy(
-                        List.of(new SpecProblem(SpecProblem.Kind.LISTENER, "parents-" + first, "in use", true)),
+                        List.of(new SpecProblem(
+                                SpecProblem.Kind.LISTENER,
+                                "parents-" + first,
+                                "in use",
+                                SpecProblem.Reason.PORT_IN_USE)),
                         cluster.clock.instant()))
                 .isTrue();
         assertThat(open(serve(ports, "a"))).hasSize(1).doesNotContain(first);

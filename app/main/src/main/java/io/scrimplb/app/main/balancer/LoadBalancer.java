@@ -49,6 +49,7 @@ public final class LoadBalancer implements RunningRole {
         this.core = core;
         this.proxy = core.proxy();
         for (FeatureModule module : ScrimpModules.ALL) {
+            core.addCatalogue(module);
             module.addTo(core);
         }
         core.starting().before(core.readiness(), Feature.onStart(() -> warmUp.accept(proxy)));

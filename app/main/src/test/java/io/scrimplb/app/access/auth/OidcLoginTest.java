@@ -564,7 +564,7 @@ class OidcLoginTest {
                     .operator("wiki", "wiki.test/", "'filters': [{'auth': {'login': 'sso'}}]");
 
             assertThat(site.get("wiki.test/", CookieClient.PAGE).status()).isEqualTo(503);
-            assertThat(site.problems()).anyMatch(line -> line.contains("give the cluster a secret"));
+            assertThat(site.problems()).anyMatch(line -> line.contains("Give the cluster a secret"));
         }
     }
 

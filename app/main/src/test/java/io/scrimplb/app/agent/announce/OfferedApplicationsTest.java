@@ -94,7 +94,7 @@ final class OfferedApplicationsTest {
         assertThat(hostAfter("10.0.0.8", "10.0.0.7")).isEqualTo("10.0.0.7");
         assertThat(announcement.problems()).isEmpty();
         assertThat(hostAfter()).isEqualTo("10.0.0.7");
-        assertThat(announcement.problems()).singleElement().asString().contains("nas.lan cannot be looked up");
+        assertThat(announcement.problems()).singleElement().asString().contains("nas.lan of api cannot be resolved");
         assertThat(hostAfter("10.0.0.8")).isEqualTo("10.0.0.8");
         assertThat(hostAfter("169.254.169.254")).isNull();
     }

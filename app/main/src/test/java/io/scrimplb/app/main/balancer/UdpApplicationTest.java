@@ -83,10 +83,10 @@ final class UdpApplicationTest {
         assertThat(lb.admin("GET /api/v1/explain?url=tcp://127.0.0.1:" + port, "")
                         .body())
                 .contains("no listener is open", "Use udp://");
-        assertThat(lb.admin("GET /api/v1/doctor", "").body()).contains("no problem is known of vpn");
+        assertThat(lb.admin("GET /api/v1/doctor", "").body()).contains("No problem is known for vpn");
 
         application.close();
-        awaitText("/api/v1/status", "takes no datagrams, because nothing listens there");
+        awaitText("/api/v1/status", "port-closed");
     }
 
     @Test

@@ -235,7 +235,7 @@ class ApplicationCommandsTest {
 
         await().until(() -> get("/blog").equals("wiki"));
         await().untilAsserted(() -> assertThat(scrimp("status", "--json"))
-                .contains("start the process without that flag")
+                .contains("Start the process without that flag")
                 .doesNotContain("is skipped"));
     }
 

@@ -52,8 +52,8 @@ class DoctorCommandTest {
             assertThat(run(free)).isEqualTo(1);
 
             assertThat(out.toString())
-                    .contains("none answers at 127.0.0.1:" + free, ": start it with scrimp lb")
-                    .contains("port " + other.getLocalPort() + " for the cluster is in use by java (process "
+                    .contains("No process answers at 127.0.0.1:" + free, "Start it with 'scrimp lb'")
+                    .contains("Port " + other.getLocalPort() + " is not available", "for members, but is in use by java (process "
                             + ProcessHandle.current().pid() + ")");
         }
     }

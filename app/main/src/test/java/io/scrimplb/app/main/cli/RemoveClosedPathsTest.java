@@ -190,10 +190,7 @@ class RemoveClosedPathsTest {
         running.push(backend);
 
         await().untilAsserted(() -> assertThat(lb.scrimp("status").replaceAll("\\s+", " "))
-                .contains(
-                        "so its containers are unknown",
-                        "admin stays closed",
-                        "solve that problem first and do not remove it"));
+                .contains("cannot reach its container engine", "admin stays closed", "do not remove the application"));
         backend.close();
         await().untilAsserted(() ->
                 assertThat(lb.scrimp("status")).contains("scrimp remove admin").doesNotContain("engine"));

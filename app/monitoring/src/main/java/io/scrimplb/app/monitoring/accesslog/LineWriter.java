@@ -1,6 +1,7 @@
 package io.scrimplb.app.monitoring.accesslog;
 
 import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -109,11 +110,7 @@ final class LineWriter {
     private void fails(IOException cause) {
         close();
         retryAt = nanoTime.getAsLong() + RETRY.toNanos();
-        problems.set(
-                "access log",
-                List.of(
-                        target.name() + " cannot be written (" + IoErrorText.text(cause)
-                                + "), so its lines are lost: create the directory, make room, or let this user write there; then run 'scrimp reload'"));
+        problems.set(List.of(MonitoringProblem.ACCESS_LOG_NOT_WRITTEN.of(target.name(), IoErrorText.text(cause))));
         if (!failed) {
             failed = true;
             log.warn(

@@ -47,7 +47,7 @@ record AlertMessage(Finding finding, Instant began, Optional<Instant> ended, Out
             case SOLVED ->
                 ended.isPresent() || finding.message().isEmpty()
                         ? title()
-                        : Problem.sentence(finding.summary(), finding.message());
+                        : Problem.sentence(finding.summary(), finding.message(), "");
             case MAINTENANCE -> title() + " now. If it is still in trouble after that, you hear of it again";
             case CHANGED -> title() + ". One cause is gone, but 'scrimp status' shows another";
             case UNKNOWN -> title() + ". Only " + finding.reporter() + " can tell whether it is solved, and it is away";

@@ -95,8 +95,8 @@ final class ProblemIncidents {
             Finding finding = finding(self, group.get(0))
                     .with(group.stream()
                             .limit(MAX_MESSAGES)
-                            .map(Problem::message)
-                            .collect(Collectors.joining(". ")))
+                            .map(Problem::details)
+                            .collect(Collectors.joining(" ")))
                     .from(reporters.backend(group.get(0)));
             Episode episode = open.get(finding.key());
             if (episode == null) {
@@ -172,9 +172,9 @@ final class ProblemIncidents {
         String place = subject.name().isEmpty()
                 ? subject + " on " + self.name() + " " + AddressText.of(self.address())
                 : subject.toString();
-        String detail = problem.condition().isEmpty()
-                ? Integer.toHexString(problem.summary().hashCode())
-                : problem.condition();
+        String condition = (problem.state() + ' ' + problem.key()).strip();
+        String detail =
+                condition.isEmpty() ? Integer.toHexString(problem.summary().hashCode()) : condition;
         return new Finding(
                 kind,
                 kind == IncidentKind.PROBLEM ? place + " " + detail : subject.name(),

@@ -1,8 +1,8 @@
 package io.scrimplb.app.monitoring.alert;
 
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
 import io.scrimplb.seed.io.Backoff;
 import io.scrimplb.seed.io.BoundedHttpClient;
@@ -133,10 +133,7 @@ final class WebhookQueue {
             delivered.accept(message);
         } else if (response.isFinal()) {
             LOG.warn("{} refuses an alert with {}{}. It is not sent again: {}", host(), reason, quote, message.text());
-            report(
-                    "refused " + reason,
-                    "refused an alert with " + reason + quote
-                            + ", and it is not sent again: check the url, format and token in alerts");
+            report("refused " + reason, MonitoringProblem.WEBHOOK_REFUSED.about(host(), reason + quote));
             remove(message);
         } else {
             moveToRetryQueue(message);
@@ -169,7 +166,7 @@ final class WebhookQueue {
     }
 
     private void retryAfter(Duration time, String reason, String quote) {
-        if (report(reason, "does not take alerts, which are sent again: " + reason + quote)) {
+        if (report(reason, MonitoringProblem.WEBHOOK_UNAVAILABLE.about(host(), reason + quote))) {
             LOG.warn("an alert does not reach {} and is sent again: {}{}", host(), reason, quote);
         }
         retries++;
@@ -185,12 +182,12 @@ final class WebhookQueue {
      * @param kind the same for the same fault, although each answer may have another text
      * @return whether it is another fault than before
      */
-    private boolean report(String kind, String message) {
+    private boolean report(String kind, Problem found) {
         if (kind.equals(fault)) {
             return false;
         }
         fault = kind;
-        problem = new Problem(new Subject("webhook", host()), message, clock.instant());
+        problem = found.withSince(clock.instant());
         return true;
     }
 

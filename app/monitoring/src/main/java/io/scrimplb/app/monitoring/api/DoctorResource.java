@@ -1,10 +1,10 @@
 package io.scrimplb.app.monitoring.api;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.monitoring.doctor.Diagnosis;
-import io.scrimplb.app.monitoring.doctor.Diagnosis.Level;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.monitoring.doctor.Doctor;
 import io.scrimplb.seed.io.JsonBinding;
 import java.nio.charset.StandardCharsets;
@@ -12,10 +12,30 @@ import java.util.List;
 
 /** {@code /api/v1/doctor}: checks this process and what is around it. Stateless. */
 public final class DoctorResource {
-    /** The response. A level that only a later version knows is read as {@link Level#UNKNOWN}. */
-    public record Findings(String role, List<Diagnosis> checks) {
-        public static final JsonBinding JSON =
-                JsonBinding.STANDARD.with(Level.class, String.class, Level::label, Level::of);
+    /** The response. */
+    public record Findings(String role, List<Entry> checks) {}
+
+    /**
+     * A finding as the API lists it.
+     *
+     * @param level {@code ok}, {@code unknown}, {@code warning} or {@code fault}
+     */
+    public record Entry(
+            String check,
+            String level,
+            String message,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) String code,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) String hint) {
+        public static final String FAULT = "fault";
+
+        public static Entry of(Problem finding) {
+            return new Entry(
+                    Doctor.checkOf(finding),
+                    finding.isError() ? FAULT : finding.severity().label(),
+                    Problem.sentence(finding.summary(), finding.message(), ""),
+                    finding.code().id(),
+                    finding.hint());
+        }
     }
 
     private DoctorResource() {}
@@ -27,7 +47,8 @@ public final class DoctorResource {
      */
     public static Resource of(String role, Doctor exam) {
         return new Resource("GET", "/api/v1/doctor", Access.READ, request -> {
-            String findings = Findings.JSON.toText(new Findings(role, exam.run()));
+            String findings = JsonBinding.STANDARD.toText(
+                    new Findings(role, exam.run().stream().map(Entry::of).toList()));
             return Reply.json(200, findings.getBytes(StandardCharsets.UTF_8));
         });
     }

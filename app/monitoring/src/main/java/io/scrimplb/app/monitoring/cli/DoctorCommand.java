@@ -10,12 +10,14 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessSearch;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.monitoring.api.DoctorResource.Entry;
 import io.scrimplb.app.monitoring.api.DoctorResource.Findings;
-import io.scrimplb.app.monitoring.doctor.Diagnosis;
-import io.scrimplb.app.monitoring.doctor.Diagnosis.Level;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.doctor.Doctor;
 import io.scrimplb.app.monitoring.doctor.OfflineChecks;
 import io.scrimplb.membership.Role;
+import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonBindingException;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -51,7 +53,7 @@ public record DoctorCommand(CommandContext context) {
 
     private int examine(LoadedConfig loaded) {
         ProcessSearch search = ProcessSearch.of(loaded);
-        Map<String, List<Diagnosis>> findings = new LinkedHashMap<>();
+        Map<String, List<Entry>> findings = new LinkedHashMap<>();
         // Both roles may run on one machine.
         search.all().forEach(process -> findings.put(process.address(), ask(process)));
         if (findings.isEmpty()) {
@@ -63,15 +65,17 @@ public record DoctorCommand(CommandContext context) {
             }
             print(found);
         });
-        return findings.values().stream().anyMatch(found -> worst(found) == Level.FAULT)
+        return findings.values().stream()
+                        .flatMap(List::stream)
+                        .anyMatch(finding -> finding.level().equals(Entry.FAULT))
                 ? ExitCode.FAILURE
                 : ExitCode.OK;
     }
 
-    private static List<Diagnosis> ask(AdminClient process) {
+    private static List<Entry> ask(AdminClient process) {
         try {
             AdminClient.Reply reply = process.requireOk(process.get("/api/v1/doctor", ANSWER));
-            return Findings.JSON.fromTree(reply.json(), Findings.class).checks();
+            return JsonBinding.STANDARD.fromTree(reply.json(), Findings.class).checks();
         } catch (JsonProcessingException | JsonBindingException e) {
             throw new CommandFailure(process.address() + " is no load balancer or backend");
         } catch (IOException e) {
@@ -79,17 +83,13 @@ public record DoctorCommand(CommandContext context) {
         }
     }
 
-    private static List<Diagnosis> offline(LoadedConfig loaded, String places) {
+    private static List<Entry> offline(LoadedConfig loaded, String places) {
         Role role = role(loaded.config());
         String command = role == Role.BACKEND ? "scrimp backend" : "scrimp lb";
-        List<Diagnosis> findings = new ArrayList<>();
-        findings.add(new Diagnosis(
-                "process",
-                Level.FAULT,
-                "none answers at " + places + ": start it with " + command
-                        + ", or name its address with --admin-address. These checks do without it"));
+        List<Problem> findings = new ArrayList<>();
+        findings.add(DoctorFinding.PROCESS_NOT_RUNNING.of(places, command));
         findings.addAll(OfflineChecks.of(loaded, role).run());
-        return findings;
+        return findings.stream().map(Entry::of).toList();
     }
 
     private static Role role(ScrimpConfig config) {
@@ -98,32 +98,27 @@ public record DoctorCommand(CommandContext context) {
         return config.role().orElse(offers ? Role.BACKEND : Role.LOAD_BALANCER);
     }
 
-    private void print(List<Diagnosis> findings) {
+    private void print(List<Entry> findings) {
         PrintWriter out = context.out();
         int width = findings.stream()
                 .mapToInt(finding -> finding.check().length())
                 .max()
                 .orElse(0);
-        for (Diagnosis finding : findings) {
+        for (Entry finding : findings) {
             out.println(String.format(
                     Locale.ROOT,
                     "%-7s  %-" + width + "s  %s",
                     label(finding.level()),
                     finding.check(),
-                    finding.message()));
+                    Problem.sentence("", finding.message(), finding.hint())));
         }
     }
 
-    private static String label(Level level) {
+    private static String label(String level) {
         return switch (level) {
-            case OK -> "ok";
-            case UNKNOWN -> "?";
-            case WARNING -> "warning";
-            case FAULT -> "FAULT";
+            case "ok", "warning" -> level;
+            case Entry.FAULT -> "FAULT";
+            default -> "?";
         };
-    }
-
-    private static Level worst(List<Diagnosis> findings) {
-        return findings.stream().map(Diagnosis::level).max(Level::compareTo).orElse(Level.OK);
     }
 }

@@ -1,8 +1,10 @@
 package io.scrimplb.app.monitoring.doctor;
 
 import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.SocketTable;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.spec.EndpointSpec;
@@ -36,7 +38,7 @@ final class AuthCheck {
      *
      * @param listensEverywhere whether the program at an address of this machine also listens on all others
      */
-    static List<Diagnosis> run(ProxySpec spec, Predicate<InetSocketAddress> listensEverywhere) {
+    static List<Problem> run(ProxySpec spec, Predicate<InetSocketAddress> listensEverywhere) {
         Map<String, Set<String>> hosts = spec.routes().stream()
                 .collect(Collectors.groupingBy(
                         RouteSpec::upstream, Collectors.mapping(RouteSpec::host, Collectors.toSet())));
@@ -44,38 +46,30 @@ final class AuthCheck {
                 .collect(Collectors.partitioningBy(upstream ->
                         AuthSpec.protects(upstream.filters(), hosts.getOrDefault(upstream.name(), Set.of()))));
         List<UpstreamSpec> guarded = byAuth.getOrDefault(true, List.of());
-        Set<String> warnings = new LinkedHashSet<>();
+        Set<Problem> warnings = new LinkedHashSet<>();
         for (UpstreamSpec upstream : guarded) {
             for (EndpointSpec endpoint : upstream.endpoints()) {
                 InetSocketAddress address = endpoint.address();
                 byAuth.getOrDefault(false, List.of()).stream()
                         .filter(other -> other.endpoints().stream()
                                 .anyMatch(one -> one.address().equals(address)))
-                        .forEach(other -> warnings.add(upstream.name() + " can be reached without auth through "
-                                + other.name() + ", which has the same endpoint: give both the same auth, or make them"
-                                + " one application with unless"));
+                        .forEach(other ->
+                                warnings.add(DoctorFinding.AUTH_SHARED_ENDPOINT.of(upstream.name(), other.name())));
                 if (TunnelAddress.is(address.getAddress()) || endpoint.child().isPresent()) {
                     continue;
                 }
                 if (!PrivateAddresses.isPrivate(address.getAddress())) {
-                    warnings.add(upstream.name() + " runs at the public address " + AddressText.of(address)
-                            + ", where auth does not protect it: let only the load balancers through its firewall,"
-                            + " or use a tunnel");
+                    warnings.add(DoctorFinding.AUTH_PUBLIC_ENDPOINT.of(upstream.name(), AddressText.of(address)));
                 } else if (address.getAddress().isLoopbackAddress() && listensEverywhere.test(address)) {
-                    warnings.add(openPort(upstream.name(), address.getPort()));
+                    warnings.add(DoctorFinding.AUTH_OPEN_PORT.of(upstream.name(), address.getPort()));
                 }
             }
             clearTextPort(spec, upstream.name())
-                    .ifPresent(
-                            port -> warnings.add(upstream.name() + " gets passwords or sessions in clear text at port "
-                                    + port + ": use certificates, and neither plain-http nor plain-ports"));
+                    .ifPresent(port -> warnings.add(DoctorFinding.AUTH_CLEAR_TEXT.of(upstream.name(), port)));
         }
         return warnings.isEmpty() && !guarded.isEmpty()
-                ? List.of(
-                        Diagnosis.ok(
-                                NAME,
-                                "this load balancer sees no way around it; for open ports, run scrimp doctor on the backends too"))
-                : warnings.stream().map(line -> Diagnosis.warning(NAME, line)).toList();
+                ? List.of(DoctorFinding.AUTH_ENFORCED.of())
+                : List.copyOf(warnings);
     }
 
     /** Behind a trusted proxy, a port without TLS is usual. */
@@ -95,14 +89,13 @@ final class AuthCheck {
     }
 
     /** At a backend, which knows only the filters of its own applications. */
-    static List<Diagnosis> run(List<Application> applications, IntPredicate isOpen) {
+    static List<Problem> run(List<Application> applications, IntPredicate isOpen) {
         return applications.stream()
                 .filter(application -> application.hasPort()
                         && application.host() == null
                         && hasAuth(application.options().settings())
                         && isOpen.test(application.applicationPort()))
-                .map(application ->
-                        Diagnosis.warning(NAME, openPort(application.name(), application.applicationPort())))
+                .map(application -> DoctorFinding.AUTH_OPEN_PORT.of(application.name(), application.applicationPort()))
                 .toList();
     }
 
@@ -118,10 +111,5 @@ final class AuthCheck {
     static boolean listensEverywhere(int port) {
         return SocketTable.listeners(port).stream()
                 .anyMatch(socket -> socket.local().getAddress().isAnyLocalAddress() && !PortOwner.isOwn(socket));
-    }
-
-    private static String openPort(String application, int port) {
-        return application + " listens at port " + port + " on all addresses of this machine, where auth does not"
-                + " protect it: let it listen only where the load balancer reaches it, or close the port in the firewall";
     }
 }

@@ -1,14 +1,14 @@
 package io.scrimplb.app.monitoring.doctor;
 
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
-import io.scrimplb.app.routing.status.ProblemEntry;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.transport.Prober.Result;
 import java.net.InetSocketAddress;
@@ -43,10 +43,9 @@ public final class BackendChecks {
 
     public static Doctor of(Supplier<Snapshot> snapshot, SeedCheck seeds) {
         return new Doctor(
-                () -> KnownProblems.of(
-                        snapshot.get().problems().stream().map(ProblemEntry::of).toList()),
+                () -> snapshot.get().problems(),
                 () -> List.of(
-                        new Check(KnownProblems.CLUSTER, () -> cluster(snapshot.get())),
+                        new Check(Doctor.CLUSTER, () -> cluster(snapshot.get())),
                         new Check(SeedCheck.NAME, seeds::run),
                         new Check(EndpointCheck.NAME, () -> applications(snapshot.get())),
                         new Check(
@@ -57,38 +56,28 @@ public final class BackendChecks {
                 Doctor.LIMIT);
     }
 
-    private static List<Diagnosis> cluster(Snapshot snapshot) {
-        List<Diagnosis> findings = new ArrayList<>();
+    private static List<Problem> cluster(Snapshot snapshot) {
         List<String> balancers = snapshot.view().members().stream()
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
                 .map(member -> member.name() + " at " + AddressText.of(member.address()))
                 .toList();
-        findings.add(
-                0,
+        return List.of(
                 balancers.isEmpty()
-                        ? Diagnosis.fault(
-                                KnownProblems.CLUSTER,
-                                "this backend has found no load balancer, so its applications get no requests: start"
-                                        + " one, or correct --join or the provider")
-                        : Diagnosis.ok(KnownProblems.CLUSTER, "joined " + String.join(", ", balancers)));
-        return findings;
+                        ? DoctorFinding.BACKEND_NOT_JOINED.of()
+                        : DoctorFinding.BACKEND_JOINED.of(String.join(", ", balancers)));
     }
 
-    private static List<Diagnosis> applications(Snapshot snapshot) {
-        List<Diagnosis> findings = new ArrayList<>();
+    private static List<Problem> applications(Snapshot snapshot) {
+        List<Problem> findings = new ArrayList<>();
         Announcement announced = snapshot.announcement();
         if (announced.applications().isEmpty()) {
-            findings.add(Diagnosis.warning(
-                    EndpointCheck.NAME,
-                    "this backend offers none: name one with --app NAME=PORT, in applications, or in a file of"
-                            + " application-config-dir"));
+            findings.add(DoctorFinding.NO_APPLICATIONS_OFFERED.of());
         }
-        Set<String> known = KnownProblems.applications(snapshot.problems());
+        Set<String> known = EndpointCheck.troubled(snapshot.problems());
         Map<List<InetSocketAddress>, List<String>> names = new LinkedHashMap<>();
         for (Application application : announced.applications()) {
             if (application.isStopped()) {
-                findings.add(Diagnosis.ok(
-                        EndpointCheck.NAME, application.name() + " is stopped on purpose, and was not asked"));
+                findings.add(DoctorFinding.APPLICATION_ASLEEP.of(application.name()));
             } else if (application.hasPort()
                     && application.protocol().usesTcp()
                     && !known.contains(application.name())) {
@@ -99,31 +88,24 @@ public final class BackendChecks {
         Map<InetSocketAddress, Result> results =
                 Prober.probeAll(names.keySet().stream().flatMap(List::stream).toList(), CONNECT);
 
-        String where = announced.tunnel() == TunnelMode.OFF ? "on that address and not only on 127.0.0.1" : "there";
         List<String> answering = new ArrayList<>();
         names.forEach((addresses, there) -> {
             if (addresses.stream().anyMatch(address -> results.get(address) == Result.LISTENING)) {
                 answering.addAll(there);
             } else {
-                findings.add(Diagnosis.fault(
-                        EndpointCheck.NAME,
-                        String.join(", ", there) + " "
-                                + results.getOrDefault(addresses.get(0), Result.TIMED_OUT)
-                                        .text() + " at "
-                                + addresses.stream().map(AddressText::of).collect(Collectors.joining(" and "))
-                                + (addresses.size() > 1
-                                                || addresses.get(0).getAddress().isLoopbackAddress()
-                                        ? ": start it, or correct its port"
-                                        : ": start it, let it listen " + where + ", or set advertise-address")));
+                String applications = String.join(", ", there);
+                String tried = addresses.stream().map(AddressText::of).collect(Collectors.joining(" or "));
+                findings.add(
+                        addresses.size() > 1 || addresses.get(0).getAddress().isLoopbackAddress()
+                                ? RoutingProblem.PORT_CLOSED.about(applications, tried)
+                                : DoctorFinding.ADVERTISED_PORT_CLOSED.of(applications, tried));
             }
         });
         if (!answering.isEmpty()) {
             findings.add(
                     0,
-                    Diagnosis.ok(
-                            EndpointCheck.NAME,
-                            answering.stream().sorted().limit(10).collect(Collectors.joining(", "))
-                                    + (answering.size() == 1 ? " accepts" : " accept") + " connections"));
+                    DoctorFinding.OFFERED_APPLICATIONS_LISTENING.of(
+                            answering.stream().sorted().limit(10).collect(Collectors.joining(", "))));
         }
         EndpointCheck.notAsked(
                         announced.applications().stream()

@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.nio.file.FileStore;
@@ -21,31 +23,29 @@ final class DiskCheck {
     private DiskCheck() {}
 
     /** @param paths files or directories by what they are for. They need not exist yet */
-    static List<Diagnosis> run(Map<String, Path> paths) {
-        List<Diagnosis> findings = new ArrayList<>();
+    static List<Problem> run(Map<String, Path> paths) {
+        List<Problem> findings = new ArrayList<>();
         paths.forEach((purpose, path) -> {
             try {
                 FileStore disk = Files.getFileStore(existing(path.toAbsolutePath()));
                 findings.add(evaluate(purpose, path, disk.getUsableSpace(), disk.getTotalSpace()));
             } catch (IOException e) {
-                findings.add(Diagnosis.unknown(NAME, path + ": " + IoErrorText.text(e)));
+                findings.add(DoctorFinding.DISK_NOT_VERIFIED.of(path, IoErrorText.text(e)));
             }
         });
-        List<Diagnosis> bad = findings.stream()
-                .filter(finding -> finding.level() != Diagnosis.Level.OK)
+        List<Problem> bad = findings.stream()
+                .filter(finding -> finding.severity() != Problem.Severity.OK)
                 .toList();
-        return bad.isEmpty() ? List.of(Diagnosis.ok(NAME, "there is room on the disk")) : bad;
+        return bad.isEmpty() ? List.of(DoctorFinding.DISK_SUFFICIENT.of()) : bad;
     }
 
     /** @param totalBytes a small disk that is mostly empty is no reason to worry, such as a volume for the certificates alone */
-    static Diagnosis evaluate(String purpose, Path path, long freeBytes, long totalBytes) {
-        String message = "only " + (freeBytes >> 20) + " MB are free at " + path + ", for " + purpose + ": ";
+    static Problem evaluate(String purpose, Path path, long freeBytes, long totalBytes) {
+        Problem nearlyFull = DoctorFinding.DISK_NEARLY_FULL.of(freeBytes >> 20, path, purpose);
         if (freeBytes < NEEDED_BYTES) {
-            return Diagnosis.fault(NAME, message + "make room, or nothing more can be saved there");
+            return nearlyFull.withSeverity(Problem.Severity.ERROR);
         }
-        return freeBytes < NEAR_BYTES && freeBytes < totalBytes / 2
-                ? Diagnosis.warning(NAME, message + "make room before it is full")
-                : Diagnosis.ok(NAME, "there is room");
+        return freeBytes < NEAR_BYTES && freeBytes < totalBytes / 2 ? nearlyFull : DoctorFinding.DISK_SUFFICIENT.of();
     }
 
     private static Path existing(Path path) {

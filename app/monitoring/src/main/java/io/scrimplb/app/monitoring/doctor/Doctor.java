@@ -1,10 +1,14 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.seed.io.IoErrorText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -22,6 +26,10 @@ public final class Doctor {
     /** For all checks together. A check that takes longer is reported as unknown. */
     public static final Duration LIMIT = Duration.ofSeconds(8);
 
+    static final String CLUSTER = "cluster";
+    static final String ALERTS = "alerts";
+    static final String REQUESTS = "requests";
+
     /** Entries of the list of problems; the others are only counted. */
     private static final int MAX_KNOWN = 100;
 
@@ -29,15 +37,15 @@ public final class Doctor {
     private static final int MAX_FINDINGS = 20;
 
     /**
-     * @param name names it in {@link Diagnosis#check} if it cannot be done
+     * @param name the name under which it is reported if it cannot be completed
      * @param body runs on a thread of its own, so it may block. Is interrupted at the time limit
      */
-    record Check(String name, Callable<List<Diagnosis>> body) {}
+    record Check(String name, Callable<List<Problem>> body) {}
 
-    private final Callable<List<Diagnosis>> known;
+    private final Callable<List<Problem>> known;
     private final Supplier<List<Check>> allChecks;
     private final Duration limit;
-    private @Nullable CompletableFuture<List<Diagnosis>> running;
+    private @Nullable CompletableFuture<List<Problem>> running;
 
     Doctor(List<Check> checks) {
         this(checks, LIMIT);
@@ -52,7 +60,7 @@ public final class Doctor {
      *     one
      * @param checks called for each run, so that the checks take no memory until somebody asks for them
      */
-    Doctor(Callable<List<Diagnosis>> known, Supplier<List<Check>> checks, Duration limit) {
+    Doctor(Callable<List<Problem>> known, Supplier<List<Check>> checks, Duration limit) {
         this.known = known;
         this.allChecks = checks;
         this.limit = limit;
@@ -64,9 +72,9 @@ public final class Doctor {
      *
      * @return the findings in the order of the checks
      */
-    public List<Diagnosis> run() {
-        CompletableFuture<List<Diagnosis>> mine = new CompletableFuture<>();
-        CompletableFuture<List<Diagnosis>> other;
+    public List<Problem> run() {
+        CompletableFuture<List<Problem>> mine = new CompletableFuture<>();
+        CompletableFuture<List<Problem>> other;
         synchronized (this) {
             other = running;
             if (other == null) {
@@ -89,20 +97,25 @@ public final class Doctor {
         return mine.join();
     }
 
-    private List<Diagnosis> runAll() {
+    private List<Problem> runAll() {
         List<Check> checks = allChecks.get();
-        List<Future<List<Diagnosis>>> started = new ArrayList<>();
+        List<Future<List<Problem>>> started = new ArrayList<>();
         try {
             long end = System.nanoTime() + limit.toNanos();
 
             checks.forEach(check -> started.add(Worker.callOnce("check", check.body())));
             started.add(Worker.callOnce("check", known));
-            List<Diagnosis> findings = new ArrayList<>(
+            List<Problem> findings = new ArrayList<>(
                     shortened(await("problems", started.get(checks.size()), end - System.nanoTime()), MAX_KNOWN));
-            Set<String> troubled = findings.stream().map(Diagnosis::check).collect(Collectors.toSet());
+            Set<String> troubled =
+                    findings.stream().map(Doctor::checkOf).collect(Collectors.toCollection(HashSet::new));
+            if (troubled.contains("machines")) {
+                troubled.add(CLUSTER);
+            }
             for (int i = 0; i < checks.size(); i++) {
                 shortened(await(checks.get(i).name(), started.get(i), end - System.nanoTime()), MAX_FINDINGS).stream()
-                        .filter(finding -> finding.level() != Diagnosis.Level.OK || !troubled.contains(finding.check()))
+                        .filter(finding ->
+                                finding.severity() != Problem.Severity.OK || !troubled.contains(checkOf(finding)))
                         .forEach(findings::add);
             }
             return findings;
@@ -112,28 +125,58 @@ public final class Doctor {
     }
 
     /** A machine that is off may be the cause of hundreds of findings. */
-    private static List<Diagnosis> shortened(List<Diagnosis> findings, int most) {
+    private static List<Problem> shortened(List<Problem> findings, int most) {
         int more = findings.size() - most;
         if (more <= 0) {
             return findings;
         }
-        List<Diagnosis> first = new ArrayList<>(findings.subList(0, most));
-        Diagnosis worst =
-                findings.stream().max(Comparator.comparing(Diagnosis::level)).orElseThrow();
-        first.add(new Diagnosis(worst.check(), worst.level(), "and " + more + " more"));
+        List<Problem> first = new ArrayList<>(findings.subList(0, most));
+        Problem worst =
+                findings.stream().min(Comparator.comparing(Problem::severity)).orElseThrow();
+        first.add(DoctorFinding.FINDINGS_OMITTED
+                .of(more)
+                .withSubject(new Subject(checkOf(worst), ""))
+                .withSeverity(worst.severity()));
         return first;
     }
 
-    private static List<Diagnosis> await(String check, Future<List<Diagnosis>> result, long nanos) {
+    private static List<Problem> await(String check, Future<List<Problem>> result, long nanos) {
+        Problem failure;
         try {
             return result.get(Math.max(0, nanos), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            return List.of(Diagnosis.unknown(check, "the check took too long"));
+            failure = DoctorFinding.CHECK_TIMED_OUT.of();
         } catch (ExecutionException e) {
-            return List.of(Diagnosis.unknown(check, "the check failed: " + IoErrorText.text(e.getCause())));
+            failure = DoctorFinding.CHECK_FAILED.of(IoErrorText.text(e.getCause()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return List.of(Diagnosis.unknown(check, "the check was interrupted"));
+            failure = DoctorFinding.CHECK_INTERRUPTED.of();
         }
+        return List.of(failure.withSubject(new Subject(check, "")));
+    }
+
+    /** Returns the name of the check under which a finding or a known problem is listed. */
+    public static String checkOf(Problem problem) {
+        String kind = problem.subject().kind();
+        if (problem.code() instanceof DoctorFinding) {
+            return kind;
+        }
+        return switch (kind) {
+            case "listener", "port", "standard ports", "http3" -> "ports";
+            case Subject.APPLICATION -> problem.state().equals(Problem.FAILING) ? REQUESTS : EndpointCheck.NAME;
+            case "drain",
+                    Subject.APPLICATION_FILE,
+                    "docker",
+                    "definitions",
+                    "scrimp add",
+                    "the configuration file or --app" -> EndpointCheck.NAME;
+            case "certificates", "certificates of", "certificate", "acme" -> CertificateCheck.NAME;
+            case "login", "console" -> AuthCheck.NAME;
+            case "webhook" -> ALERTS;
+            case "configuration file", "configuration conflict", "restart", "shared configuration" -> "configuration";
+            case "state-dir", "access log" -> DiskCheck.NAME;
+            case CLUSTER, "cluster-secret", "load balancer", "link", "seeds", "parents" -> CLUSTER;
+            default -> "machines";
+        };
     }
 }

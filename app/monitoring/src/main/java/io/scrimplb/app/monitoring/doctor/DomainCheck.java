@@ -1,7 +1,9 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;
@@ -44,10 +46,10 @@ final class DomainCheck {
     private DomainCheck() {}
 
     /** @param own addresses at which clients may reach the load balancers */
-    static List<Diagnosis> run(Collection<String> domains, Set<InetAddress> own, Lookup lookup)
+    static List<Problem> run(Collection<String> domains, Set<InetAddress> own, Lookup lookup)
             throws InterruptedException {
         if (domains.isEmpty()) {
-            return List.of(Diagnosis.ok(NAME, "no application has a domain"));
+            return List.of(DoctorFinding.NO_DOMAINS.of());
         }
         Map<String, List<InetAddress>> found = new ConcurrentSkipListMap<>();
         Queue<String> waiting =
@@ -74,7 +76,7 @@ final class DomainCheck {
         return evaluate(new TreeMap<>(found), own, complete);
     }
 
-    private static List<Diagnosis> evaluate(
+    private static List<Problem> evaluate(
             Map<String, List<InetAddress>> found, Set<InetAddress> own, boolean complete) {
         List<String> right = new ArrayList<>();
         List<String> absent = new ArrayList<>();
@@ -100,37 +102,23 @@ final class DomainCheck {
                 .sorted((a, b) -> Boolean.compare(PrivateAddresses.isPrivate(a), PrivateAddresses.isPrivate(b)))
                 .findFirst()
                 // A record has no room for the name of a network interface.
-                .map(address -> ", such as " + address.getHostAddress().replaceFirst("%.*", ""))
-                .orElse("");
-        List<Diagnosis> findings = new ArrayList<>();
+                .map(address -> address.getHostAddress().replaceFirst("%.*", ""))
+                .orElse("a load balancer");
+        List<Problem> findings = new ArrayList<>();
         if (!right.isEmpty()) {
-            findings.add(
-                    Diagnosis.ok(NAME, list(right) + (right.size() == 1 ? " leads" : " lead") + " to this cluster"));
+            findings.add(DoctorFinding.DNS_CORRECT.of(list(right)));
         }
         if (!absent.isEmpty()) {
-            findings.add(Diagnosis.warning(
-                    NAME,
-                    list(absent) + (absent.size() == 1 ? " has" : " have")
-                            + " no address in DNS, so clients do not find " + (absent.size() == 1 ? "it" : "them")
-                            + ": add a record with the address of a load"
-                            + " balancer" + wanted));
+            findings.add(DoctorFinding.DNS_RECORD_MISSING.of(list(absent), wanted));
         }
         if (!foreign.isEmpty()) {
-            findings.add(Diagnosis.warning(
-                    NAME,
-                    list(foreign) + (foreign.size() == 1 ? " leads" : " lead")
-                            + " to an address that no load balancer of this cluster has: correct the record" + wanted
-                            + ", unless a proxy of yours is there"));
+            findings.add(DoctorFinding.DNS_POINTS_ELSEWHERE.of(list(foreign), wanted));
         }
         if (!translated.isEmpty()) {
-            findings.add(Diagnosis.unknown(
-                    NAME,
-                    list(translated) + (translated.size() == 1 ? " leads" : " lead")
-                            + " elsewhere or to an address that is translated to this cluster; the load balancers know"
-                            + " only their private addresses"));
+            findings.add(DoctorFinding.DNS_NOT_VERIFIED.of(list(translated)));
         }
         if (!complete) {
-            findings.add(Diagnosis.unknown(NAME, "the name servers did not answer in time for all domains"));
+            findings.add(DoctorFinding.DNS_TIMED_OUT.of());
         }
         return findings;
     }

@@ -1,5 +1,9 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
+import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.EndpointStatus;
@@ -8,8 +12,6 @@ import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.transport.Prober.Result;
 import io.scrimplb.seed.Seed;
-import io.scrimplb.seed.address.HostAddresses;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,12 +44,11 @@ final class EndpointCheck {
      *
      * @param reported names of the applications that have a known problem; they are not reported again
      */
-    static List<Diagnosis> run(List<ApplicationStatus> applications, Set<String> reported) {
+    static List<Problem> run(List<ApplicationStatus> applications, Set<String> reported) {
         if (applications.isEmpty()) {
-            return List.of(Diagnosis.warning(
-                    NAME, "there is none yet: run scrimp add NAME=PORT,DOMAIN, or start a backend on another machine"));
+            return List.of(DoctorFinding.NO_APPLICATIONS.of());
         }
-        List<Diagnosis> findings =
+        List<Problem> findings =
                 connect(applications.stream().filter(one -> !one.isUdp()).toList(), reported);
         notAsked(applications.stream().filter(ApplicationStatus::isUdp).map(ApplicationStatus::name), reported)
                 .ifPresent(findings::add);
@@ -55,21 +56,16 @@ final class EndpointCheck {
     }
 
     /** The line for applications with the protocol udp that have no known problem. */
-    static Optional<Diagnosis> notAsked(Stream<String> udp, Set<String> reported) {
+    static Optional<Problem> notAsked(Stream<String> udp, Set<String> reported) {
         String names = udp.filter(name -> !reported.contains(name))
                 .distinct()
                 .sorted()
                 .limit(10)
                 .collect(Collectors.joining(", "));
-        return names.isEmpty()
-                ? Optional.empty()
-                : Optional.of(Diagnosis.unknown(
-                        NAME,
-                        "no problem is known of " + names
-                                + ", but by UDP only a real client can tell whether an application answers"));
+        return names.isEmpty() ? Optional.empty() : Optional.of(DoctorFinding.UDP_APPLICATIONS_NOT_VERIFIED.of(names));
     }
 
-    private static List<Diagnosis> connect(List<ApplicationStatus> applications, Set<String> reported) {
+    private static List<Problem> connect(List<ApplicationStatus> applications, Set<String> reported) {
         Map<InetSocketAddress, String> tried = new LinkedHashMap<>();
         Map<String, Result> results = new LinkedHashMap<>();
         for (ApplicationStatus application : applications) {
@@ -92,7 +88,7 @@ final class EndpointCheck {
         }
         Prober.probeAll(tried.keySet(), CONNECT)
                 .forEach((address, result) -> results.put(tried.getOrDefault(address, ""), result));
-        List<Diagnosis> findings = new ArrayList<>();
+        List<Problem> findings = new ArrayList<>();
         applications.forEach(application -> evaluate(application, results, reported, findings));
         long healthy = count(applications, results, EnumSet.of(Result.LISTENING));
         if (healthy > 0) {
@@ -106,10 +102,8 @@ final class EndpointCheck {
                     .anyMatch(EndpointStatus::isHeld);
             findings.add(
                     0,
-                    Diagnosis.ok(
-                            NAME,
-                            healthy + " of " + all + " accept connections"
-                                    + (held ? ", or will when they are needed" : "")));
+                    (held ? DoctorFinding.APPLICATIONS_LISTENING_OR_ASLEEP : DoctorFinding.APPLICATIONS_LISTENING)
+                            .of(healthy, all));
         }
         return findings;
     }
@@ -142,7 +136,7 @@ final class EndpointCheck {
     }
 
     private static void evaluate(
-            ApplicationStatus application, Map<String, Result> results, Set<String> reported, List<Diagnosis> to) {
+            ApplicationStatus application, Map<String, Result> results, Set<String> reported, List<Problem> to) {
         String name = application.name();
         if (reported.contains(name)) {
             return;
@@ -150,23 +144,19 @@ final class EndpointCheck {
         for (EndpointStatus endpoint : application.endpoints()) {
             Result result = result(endpoint, results);
             if (result != null && result != Result.LISTENING && isWanted(endpoint)) {
-                to.add(Diagnosis.fault(
-                        NAME,
-                        name + " " + result.text() + " at " + endpoint.label() + ": " + remedy(endpoint, result)));
+                to.add(EndpointProblems.unreachable(
+                        name, endpoint.label(), address(endpoint.address()), false, result == Result.REFUSED));
             }
         }
     }
 
-    private static String remedy(EndpointStatus endpoint, Result result) {
-
-        InetAddress host = address(endpoint.address()).getAddress();
-        if (TunnelAddress.is(host) || host.isLoopbackAddress() || HostAddresses.isLocal(host)) {
-            // An application of this machine is also found at loopback.
-            return "start it, or correct its port";
-        }
-        return result == Result.REFUSED
-                ? "start it there, or let it listen on that address and not only on 127.0.0.1"
-                : "check that the machine runs, and open the port in its firewall";
+    /** Returns the names of the applications that have a problem. */
+    static Set<String> troubled(List<Problem> problems) {
+        return problems.stream()
+                .map(Problem::subject)
+                .filter(Subject::isApplication)
+                .map(Subject::name)
+                .collect(Collectors.toSet());
     }
 
     /** Reads {@code ADDRESS:PORT}. Looks up no name, because endpoints have addresses. */

@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.doctor.PeerProbe.PeerResult;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
@@ -17,8 +19,6 @@ import java.util.TreeMap;
  * @param ports the bound ones, each with the number of connections that it got from public addresses
  */
 record Http3Check(SortedMap<Integer, Long> ports) {
-
-    private static final String PORTS = "ports";
 
     /** Leaves out ports that are only for this machine. */
     static Http3Check of(ProxyEngine proxy) {
@@ -39,32 +39,22 @@ record Http3Check(SortedMap<Integer, Long> ports) {
     }
 
     /** @param others their answers; empty if there is no other load balancer */
-    List<Diagnosis> run(List<PeerResult> others) {
-        List<Diagnosis> findings = new ArrayList<>();
+    List<Problem> run(List<PeerResult> others) {
+        List<Problem> findings = new ArrayList<>();
         ports.forEach((port, connections) -> {
-            String name = "UDP port " + port + " (HTTP/3)";
-            String cure = "UDP to this port in the firewall of this machine and of its network";
             int before = findings.size();
             for (PeerResult other : others) {
                 other.observation()
                         .map(seen -> seen.ports().get(PeerProbe.quic(port)))
                         .ifPresent(result -> findings.add(
                                 result == Result.LISTENING
-                                        ? Diagnosis.ok(PORTS, name + " is open, and " + other.name() + " reaches it")
-                                        : Diagnosis.warning(
-                                                PORTS,
-                                                other.name() + " cannot reach " + name
-                                                        + " of this machine, although it is open here, so clients may have to use TCP. Allow "
-                                                        + cure)));
+                                        ? DoctorFinding.HTTP3_REACHABLE.of(port, other.name())
+                                        : DoctorFinding.HTTP3_BLOCKED.of(other.name(), port)));
             }
             if (connections > 0) {
-                findings.add(Diagnosis.ok(
-                        PORTS, name + " is open, and clients from the Internet have reached it since the start"));
+                findings.add(DoctorFinding.HTTP3_IN_USE.of(port));
             } else if (findings.size() == before) {
-                findings.add(Diagnosis.unknown(
-                        PORTS,
-                        name + " is open here, but no client from the Internet has reached it since the start."
-                                + " If that stays so after browsers have visited, allow " + cure));
+                findings.add(DoctorFinding.HTTP3_NOT_VERIFIED.of(port));
             }
         });
         return findings;

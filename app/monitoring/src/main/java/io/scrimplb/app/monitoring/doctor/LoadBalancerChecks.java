@@ -1,14 +1,19 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.config.AccessLogConfig;
 import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
 import io.scrimplb.app.monitoring.report.FleetView;
 import io.scrimplb.app.monitoring.report.TrafficHistory;
 import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -38,18 +43,19 @@ public record LoadBalancerChecks(
         FleetView fleet,
         TrafficHistory history,
         Supplier<ProxySpec> spec) {
-    private static final String REQUESTS = KnownProblems.REQUESTS;
 
     public Doctor doctor(PeerProbe others, SeedCheck seeds) {
         return new Doctor(
-                () -> KnownProblems.of(fleet.problems()),
+                () -> fleet.problems().stream().map(ProblemEntry::toProblem).toList(),
                 () -> List.of(
-                        new Check(KnownProblems.CLUSTER, this::cluster),
+                        new Check(
+                                Doctor.CLUSTER,
+                                () -> List.of(machines(members.get().members()))),
                         new Check("ports", () -> ports(new PortCheck(others, Version.current()))),
                         new Check(SeedCheck.NAME, seeds::run),
                         new Check(EndpointCheck.NAME, this::applications),
                         new Check(AuthCheck.NAME, this::auth),
-                        new Check(REQUESTS, this::requests),
+                        new Check(Doctor.REQUESTS, this::requests),
                         new Check(
                                 CertificateCheck.NAME,
                                 () -> CertificateCheck.run(status.get().certificates(), Instant.now())),
@@ -57,34 +63,31 @@ public record LoadBalancerChecks(
                         new Check("limits", this::limits),
                         new Check("memory", ProcessCheck::memory),
                         new Check(DiskCheck.NAME, () -> disk(config.get())),
-                        new Check(KnownProblems.ALERTS, this::alerts)),
+                        new Check(Doctor.ALERTS, this::alerts)),
                 Doctor.LIMIT);
     }
 
     /** What is slow here. */
-    private List<Diagnosis> requests() {
-        List<Diagnosis> findings = new ArrayList<>();
+    private List<Problem> requests() {
+        List<Problem> findings = new ArrayList<>();
         for (String slow : history.slow()) {
-            findings.add(
-                    Diagnosis.warning(REQUESTS, slow + "; look at its log, and at what it uses, such as a database"));
+            findings.add(DoctorFinding.REQUESTS_SLOW.of(slow));
         }
-        return findings.isEmpty()
-                ? List.of(Diagnosis.ok(REQUESTS, "no application fails many of them or is slower than usual"))
-                : findings;
+        return findings.isEmpty() ? List.of(DoctorFinding.REQUESTS_NORMAL.of()) : findings;
     }
 
-    private List<Diagnosis> auth() {
+    private List<Problem> auth() {
         return AuthCheck.run(spec.get(), address -> AuthCheck.listensEverywhere(address.getPort()));
     }
 
-    private List<Diagnosis> limits() {
+    private List<Problem> limits() {
         long connections = proxy.traffic().listeners().stream()
                 .mapToLong(ListenerCounters::connections)
                 .sum();
         return ProcessCheck.limits(connections, config.get().limits().connections());
     }
 
-    private static List<Diagnosis> disk(LoadBalancerConfig settings) {
+    private static List<Problem> disk(LoadBalancerConfig settings) {
         Map<String, Path> paths = new LinkedHashMap<>();
         paths.put("certificates and the shared configuration", settings.tls().statePath());
         AccessLogConfig accessLog = settings.section(AccessLogConfig.class).orElseThrow();
@@ -94,36 +97,50 @@ public record LoadBalancerChecks(
         return DiskCheck.run(paths);
     }
 
-    private List<Diagnosis> cluster() {
-        int balancers = members.get().count(Role.LOAD_BALANCER);
-        int backends = members.get().count(Role.BACKEND);
-        return List.of(Diagnosis.ok(
-                KnownProblems.CLUSTER,
-                balancers
-                        + (balancers == 1 ? " load balancer and " : " load balancers and ")
-                        + backends
-                        + (backends == 1 ? " backend" : " backends")));
+    /** Describes the members. A load balancer and the backends on its machine are not called a cluster. */
+    static Problem machines(List<Member> members) {
+        long balancers = members.stream()
+                .filter(member -> member.role() == Role.LOAD_BALANCER)
+                .count();
+        long backends = members.size() - balancers;
+        return balancers == 1 && isOneMachine(members)
+                ? DoctorFinding.SINGLE_MACHINE.of()
+                : DoctorFinding.CLUSTER_MEMBERS.of(
+                        balancers + (balancers == 1 ? " load balancer" : " load balancers"),
+                        backends + (backends == 1 ? " backend" : " backends"));
     }
 
-    private List<Diagnosis> alerts() {
-        return List.of(Diagnosis.ok(
-                KnownProblems.ALERTS,
+    /** Returns whether the names and the addresses of the members all belong to one machine. */
+    static boolean isOneMachine(List<Member> members) {
+        long addresses = members.stream()
+                .map(member -> member.address().getAddress())
+                .filter(address -> address == null || !address.isLoopbackAddress())
+                .distinct()
+                .count();
+        return addresses <= 1
+                && members.stream()
+                        .anyMatch(host -> members.stream()
+                                .allMatch(member -> ClusterIdentity.isNamedAfter(member.name(), host.name())));
+    }
+
+    private List<Problem> alerts() {
+        return List.of(
                 config.get().section(AlertConfig.class).orElseThrow().webhooks().isEmpty()
-                        ? "nobody is told of incidents, because there is no webhook"
-                        : "no webhook refuses them"));
+                        ? DoctorFinding.NO_WEBHOOKS.of()
+                        : DoctorFinding.WEBHOOKS_WORKING.of());
     }
 
-    private List<Diagnosis> ports(PortCheck check) {
+    private List<Problem> ports(PortCheck check) {
         return check.run(
                 status.get().listeners(), members.get().self().address().getPort(), Http3Check.of(proxy));
     }
 
-    private List<Diagnosis> applications() {
+    private List<Problem> applications() {
         AdminStatus now = status.get();
-        return EndpointCheck.run(now.applications(), KnownProblems.applications(now.problems()));
+        return EndpointCheck.run(now.applications(), EndpointCheck.troubled(now.problems()));
     }
 
-    private List<Diagnosis> domains(SeedCheck seeds) throws InterruptedException, SocketException {
+    private List<Problem> domains(SeedCheck seeds) throws InterruptedException, SocketException {
         Set<InetAddress> own = new HashSet<>();
         NetworkInterface.networkInterfaces()
                 .flatMap(NetworkInterface::inetAddresses)

@@ -6,6 +6,8 @@ import io.scrimplb.app.core.config.CertificateFiles;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.config.TlsConfig;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
 import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.membership.Application;
@@ -49,58 +51,52 @@ public final class OfflineChecks {
         return new Doctor(steps);
     }
 
-    private static List<Diagnosis> configuration(LoadedConfig loaded) {
-        List<Diagnosis> findings = new ArrayList<>();
-        findings.add(Diagnosis.ok(
-                "configuration",
-                loaded.file().map(file -> file + " can be used").orElse("no file; the defaults can be used")));
-        loaded.skipped().forEach(problem -> findings.add(Diagnosis.fault("configuration", problem.toString())));
-        loaded.warnings().forEach(warning -> findings.add(Diagnosis.warning("configuration", warning)));
+    private static List<Problem> configuration(LoadedConfig loaded) {
+        List<Problem> findings = new ArrayList<>();
+        findings.add(loaded.file()
+                .map(DoctorFinding.CONFIGURATION_VALID::of)
+                .orElse(DoctorFinding.CONFIGURATION_DEFAULT.of()));
+        loaded.skipped().forEach(problem -> findings.add(DoctorFinding.CONFIGURATION_ERROR.of(problem)));
+        loaded.warnings().forEach(warning -> findings.add(DoctorFinding.CONFIGURATION_WARNING.of(warning)));
         loaded.config().backend().applicationDirectory().ifPresent(directory -> {
             ApplicationDirectory.Reading reading = directory.read();
-            reading.problems().forEach(problem -> findings.add(Diagnosis.fault("configuration", problem.toString())));
-            reading.warnings().forEach(warning -> findings.add(Diagnosis.warning("configuration", warning)));
+            reading.problems().forEach(problem -> findings.add(DoctorFinding.CONFIGURATION_ERROR.of(problem)));
+            reading.warnings().forEach(warning -> findings.add(DoctorFinding.CONFIGURATION_WARNING.of(warning)));
         });
         return findings;
     }
 
-    private static List<Diagnosis> certificates(LoadedConfig loaded) {
+    private static List<Problem> certificates(LoadedConfig loaded) {
         CertificateFiles.Check check = CertificateFiles.check(loaded, Instant.now());
-        List<Diagnosis> findings = new ArrayList<>();
-        check.problems().forEach(problem -> findings.add(Diagnosis.fault(CertificateCheck.NAME, problem.toString())));
-        check.warnings().forEach(warning -> findings.add(Diagnosis.warning(CertificateCheck.NAME, warning)));
+        List<Problem> findings = new ArrayList<>();
+        check.problems().forEach(problem -> findings.add(DoctorFinding.CERTIFICATE_FILE_ERROR.of(problem)));
+        check.warnings().forEach(warning -> findings.add(DoctorFinding.CERTIFICATE_FILE_WARNING.of(warning)));
         int files = loaded.config().loadBalancer().tls().certificates().size();
         if (findings.isEmpty() && files > 0) {
-            findings.add(Diagnosis.ok(CertificateCheck.NAME, "the files can be read, and are valid"));
+            findings.add(DoctorFinding.CERTIFICATE_FILES_VALID.of());
         }
         return findings;
     }
 
-    private static List<Diagnosis> seeds(ScrimpConfig config) throws Exception {
+    private static List<Problem> seeds(ScrimpConfig config) throws Exception {
         SeedProvider provider = SeedProviders.create(
                 config.seedSource().provider(), config.seedSource().providerConfig());
         return new SeedCheck(provider, Optional::empty, config.loadBalancer().pushPeriod(), Clock.systemUTC()).run();
     }
 
-    private static List<Diagnosis> ports(ScrimpConfig config, Role role) {
+    private static List<Problem> ports(ScrimpConfig config, Role role) {
         Map<ListenPort, String> wanted = new TreeMap<>();
         if (role == Role.LOAD_BALANCER) {
             clientPorts(config, wanted);
-            wanted.put(ListenPort.tcp(config.cluster().portFor(role)), "the cluster");
+            wanted.put(ListenPort.tcp(config.cluster().portFor(role)), "members");
         }
         wanted.remove(ListenPort.tcp(0));
-        List<Diagnosis> findings = new ArrayList<>();
+        List<Problem> findings = new ArrayList<>();
         List<String> free = new ArrayList<>();
-        wanted.forEach((port, user) -> {
-            String bindError = bindError(port);
-            if (bindError.isEmpty()) {
-                free.add(port + " (" + user + ")");
-            } else {
-                findings.add(Diagnosis.fault("ports", "port " + port + " for " + user + " " + bindError));
-            }
-        });
+        wanted.forEach((port, purpose) ->
+                tryToBind(port, purpose).ifPresentOrElse(findings::add, () -> free.add(port + " (" + purpose + ")")));
         if (!free.isEmpty()) {
-            findings.add(0, Diagnosis.ok("ports", "free: " + String.join(", ", free)));
+            findings.add(0, DoctorFinding.PORTS_FREE.of(String.join(", ", free)));
         }
         return findings;
     }
@@ -121,7 +117,7 @@ public final class OfflineChecks {
     }
 
     /** Why a port cannot be bound, and what to do; empty if it can. */
-    private static String bindError(ListenPort port) {
+    private static Optional<Problem> tryToBind(ListenPort port, String purpose) {
         try {
             if (port.udp()) {
                 new DatagramSocket(port.number()).close();
@@ -131,14 +127,14 @@ public final class OfflineChecks {
                     probe.bind(new InetSocketAddress((InetAddress) null, port.number()));
                 }
             }
-            return "";
+            return Optional.empty();
         } catch (IOException e) {
             String message = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
-            return message.contains("denied") || message.contains("permitted")
-                    ? "may not be bound by this user: run as root, or allow it with sysctl"
-                            + " net.ipv4.ip_unprivileged_port_start=" + port.number()
-                    : "is in use by " + PortOwner.of(port).orElse("another program")
-                            + ": stop that program, or choose another port";
+            return Optional.of(
+                    message.contains("denied") || message.contains("permitted")
+                            ? DoctorFinding.PORT_PRIVILEGED.of(port, purpose, port.number())
+                            : DoctorFinding.PORT_OCCUPIED.of(
+                                    port, purpose, PortOwner.of(port).orElse("another program")));
         }
     }
 }

@@ -1,6 +1,8 @@
 package io.scrimplb.app.monitoring.doctor;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
@@ -10,8 +12,6 @@ import java.util.List;
 
 /** Checks what the process may use: open files, connections and memory. Stateless. */
 final class ProcessCheck {
-    private static final String LIMITS = "limits";
-    private static final String MEMORY = "memory";
 
     /** A client connection and the one to its endpoint. */
     private static final int FILES_PER_CONNECTION = 2;
@@ -28,52 +28,37 @@ final class ProcessCheck {
      * @param connections open client connections
      * @param maxConnections {@code limits.connections}
      */
-    static List<Diagnosis> limits(long connections, int maxConnections) {
+    static List<Problem> limits(long connections, int maxConnections) {
         if (connections > NEAR * maxConnections) {
-            return List.of(Diagnosis.warning(
-                    LIMITS,
-                    connections + " of " + maxConnections + " client connections are open: raise limits.connections if"
-                            + " the machine has memory left, or add a load balancer"));
+            return List.of(DoctorFinding.CONNECTION_LIMIT_NEAR.of(connections, maxConnections));
         }
         if (!(ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system)) {
-            return List.of(Diagnosis.unknown(LIMITS, "this system does not tell its limit of open files"));
+            return List.of(DoctorFinding.FILE_LIMIT_UNKNOWN.of());
         }
         return List.of(files(system.getOpenFileDescriptorCount(), system.getMaxFileDescriptorCount(), maxConnections));
     }
 
-    static Diagnosis files(long open, long max, int maxConnections) {
+    static Problem files(long open, long max, int maxConnections) {
         long needed = (long) maxConnections * FILES_PER_CONNECTION + OWN_FILES;
-        String remedy = ": raise the limit (LimitNOFILE=" + needed + " in the systemd unit, or ulimit -n)";
         if (open > NEAR * max) {
-            return Diagnosis.fault(
-                    LIMITS, open + " of " + max + " files are open, and further connections will be refused" + remedy);
+            return DoctorFinding.FILE_LIMIT_NEAR.of(open, max, needed);
         }
         return needed > max
-                ? Diagnosis.warning(
-                        LIMITS,
-                        "the process may open " + max + " files, too few for " + maxConnections + " connections"
-                                + remedy + ", or lower limits.connections")
-                : Diagnosis.ok(
-                        LIMITS,
-                        "the process may open " + max + " files, enough for " + maxConnections + " connections");
+                ? DoctorFinding.FILE_LIMIT_LOW.of(max, maxConnections, needed)
+                : DoctorFinding.FILE_LIMIT_SUFFICIENT.of(max, maxConnections);
     }
 
     /** Checks how much of the heap is in use after a collection. Looks at the pool for old objects, the largest one. */
-    static List<Diagnosis> memory() {
+    static List<Problem> memory() {
         return ManagementFactory.getMemoryPoolMXBeans().stream()
                 .filter(pool -> pool.getType() == MemoryType.HEAP && pool.getCollectionUsage() != null)
                 .map(MemoryPoolMXBean::getCollectionUsage)
                 .max(Comparator.comparingLong(MemoryUsage::getMax))
                 .filter(left -> left.getMax() > 0 && left.getUsed() > NEAR * left.getMax())
-                .map(left -> List.of(Diagnosis.warning(
-                        MEMORY,
-                        "the heap is full: " + mebibytes(left.getUsed()) + " of " + mebibytes(left.getMax())
-                                + " MB are in use after a collection. Give the JVM more (-Xmx), or lower"
-                                + " limits.connections")))
-                .orElseGet(() -> List.of(Diagnosis.ok(
-                        MEMORY,
-                        "the heap has room; its limit is "
-                                + mebibytes(Runtime.getRuntime().maxMemory()) + " MB")));
+                .map(left ->
+                        List.of(DoctorFinding.HEAP_NEARLY_FULL.of(mebibytes(left.getUsed()), mebibytes(left.getMax()))))
+                .orElseGet(() -> List.of(DoctorFinding.HEAP_SUFFICIENT.of(
+                        mebibytes(Runtime.getRuntime().maxMemory()))));
     }
 
     private static long mebibytes(long bytes) {

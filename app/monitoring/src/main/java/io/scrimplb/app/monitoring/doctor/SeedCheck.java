@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.transport.Prober.Result;
 import io.scrimplb.seed.Seed;
@@ -36,55 +38,46 @@ public record SeedCheck(
     /** A seed says when it was written. Later than now means that the clocks differ. */
     private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(5);
 
-    List<Diagnosis> run() {
-        List<Diagnosis> findings = new ArrayList<>();
+    List<Problem> run() {
+        List<Problem> findings = new ArrayList<>();
         Instant now = clock.instant();
         publication.get().ifPresent(status -> published(status, now, findings));
         List<Seed> seeds;
         try {
             seeds = provider.seeds();
         } catch (SeedException e) {
-            findings.add(
-                    Diagnosis.fault(NAME, "new members cannot find the cluster: " + String.valueOf(e.getMessage())));
+            findings.add(DoctorFinding.SEEDS_UNREADABLE.of(String.valueOf(e.getMessage())));
             return findings;
         }
         if (seeds.isEmpty()) {
-            findings.add(Diagnosis.ok(NAME, "none; members join with --join"));
+            findings.add(DoctorFinding.NO_SEEDS.of());
             return findings;
         }
         answering(seeds, findings);
         seeds.stream()
                 .filter(seed -> seed.updated() != null && seed.updated().isAfter(now.plus(CLOCK_TOLERANCE)))
                 .findFirst()
-                .ifPresent(seed -> findings.add(Diagnosis.warning(
-                        "clock",
-                        "the seed " + seed.hostPort() + " was written at " + seed.updated() + ", and it is only "
-                                + now.truncatedTo(ChronoUnit.SECONDS)
-                                + " here: turn on NTP there and here (timedatectl set-ntp true)")));
+                .ifPresent(seed -> findings.add(DoctorFinding.SEED_FROM_FUTURE.of(
+                        seed.hostPort(), String.valueOf(seed.updated()), now.truncatedTo(ChronoUnit.SECONDS))));
         return findings;
     }
 
-    private void published(SeedPublisher.Status status, Instant now, List<Diagnosis> to) {
+    private void published(SeedPublisher.Status status, Instant now, List<Problem> to) {
         Optional<Instant> last = status.lastSuccess();
         boolean old = last.isPresent() && last.get().isBefore(now.minus(pushPeriod.multipliedBy(PERIODS)));
         if (status.lastError().isPresent() || last.isEmpty() || old) {
-            to.add(Diagnosis.fault(
-                    NAME,
-                    "the address of this load balancer is "
-                            + last.map(at -> "not renewed since " + at.truncatedTo(ChronoUnit.SECONDS))
-                                    .orElse("not published")
-                            + " at " + provider.location()
-                            + status.lastError().map(error -> ": " + error).orElse("")));
+            String error = status.lastError().orElse("no attempt has finished");
+            to.add(last.map(time -> DoctorFinding.SEED_NOT_RENEWED.of(
+                            provider.location(), time.truncatedTo(ChronoUnit.SECONDS), error))
+                    .orElse(DoctorFinding.SEED_NEVER_PUBLISHED.of(provider.location(), error)));
         } else {
-            to.add(Diagnosis.ok(
-                    NAME,
-                    "this load balancer is published at " + provider.location() + ", "
-                            + Duration.between(last.get(), now).toSeconds() + " s ago"));
+            to.add(DoctorFinding.SEED_PUBLISHED.of(
+                    provider.location(), Duration.between(last.get(), now).toSeconds()));
         }
     }
 
     /** A new member needs one that answers. */
-    private static void answering(List<Seed> seeds, List<Diagnosis> to) {
+    private static void answering(List<Seed> seeds, List<Problem> to) {
         Map<InetSocketAddress, Seed> bySocket = new LinkedHashMap<>();
         seeds.forEach(seed -> bySocket.put(new InetSocketAddress(seed.address(), seed.port()), seed));
         List<String> silent = new ArrayList<>();
@@ -95,20 +88,13 @@ public record SeedCheck(
             }
         });
         if (silent.isEmpty()) {
-            to.add(Diagnosis.ok(
-                    NAME, seeds.size() == 1 ? "the seed answers" : "all " + seeds.size() + " seeds answer"));
+            to.add(DoctorFinding.SEEDS_REACHABLE.of(seeds.size()));
             return;
         }
         String list = silent.stream().limit(5).collect(Collectors.joining(", ")) + (silent.size() > 5 ? ", …" : "");
         to.add(
                 silent.size() < seeds.size()
-                        ? Diagnosis.warning(
-                                NAME,
-                                "no member answers at " + list + ": start a load balancer there, or delete the address")
-                        : Diagnosis.fault(
-                                NAME,
-                                "no member answers at " + list
-                                        + ", so no new one can join: start a load balancer there,"
-                                        + " open the port in its firewall, or correct the address"));
+                        ? DoctorFinding.SOME_SEEDS_UNREACHABLE.of(list)
+                        : DoctorFinding.ALL_SEEDS_UNREACHABLE.of(list));
     }
 }

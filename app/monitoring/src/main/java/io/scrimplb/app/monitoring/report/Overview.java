@@ -134,13 +134,11 @@ public final class Overview {
 
     /** The first problems of each application that has any. */
     private static Map<String, List<JsonNode>> byApplication(JsonNode problems) {
-        String prefix = Subject.APPLICATION + " ";
         Map<String, List<JsonNode>> found = new HashMap<>();
         for (JsonNode problem : problems) {
-            String object = problem.path("object").asText();
-            if (object.startsWith(prefix)) {
-                List<JsonNode> own =
-                        found.computeIfAbsent(object.substring(prefix.length()), first -> new ArrayList<>());
+            JsonNode subject = problem.path("subject");
+            if (subject.path("kind").asText().equals(Subject.APPLICATION)) {
+                List<JsonNode> own = found.computeIfAbsent(subject.path("name").asText(), first -> new ArrayList<>());
                 if (own.size() < PROBLEMS_OF_ROW) {
                     own.add(problem);
                 }

@@ -3,7 +3,7 @@ package io.scrimplb.app.monitoring.report;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -52,17 +52,11 @@ final class ProblemMerge {
             }
         });
         for (String name : unanswered) {
-            Identified silent = Identified.of(silent(name));
+            Identified silent = Identified.of(
+                    MonitoringProblem.BALANCER_STATUS_MISSING.about(name).withSince(Instant.now()));
             merged.putIfAbsent(silent.identity, silent.problem);
         }
         return merged.values().stream()
                 .sorted(Comparator.comparing(ProblemEntry::severity).thenComparing(ProblemEntry::since));
-    }
-
-    private static Problem silent(String name) {
-        return new Problem(
-                        new Subject("load balancer", name),
-                        "its own problems are missing from this list: check that the machine runs and is not overloaded, and its network")
-                .called(Problem.AWAY, name + " does not answer");
     }
 }

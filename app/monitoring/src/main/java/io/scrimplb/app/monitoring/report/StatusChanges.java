@@ -3,6 +3,7 @@ package io.scrimplb.app.monitoring.report;
 import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
@@ -208,13 +209,13 @@ final class StatusChanges {
     }
 
     private String reason(Subject subject, EndpointStatus endpoint) {
-        String label = endpoint.label() + " ";
+
         return after.problems().stream()
                 .filter(problem -> problem.subject().equals(subject))
-                .flatMap(problem -> Stream.of(problem.message().split("\\. ", -1)))
-                .filter(cause -> cause.startsWith(label))
+                .flatMap(problem -> problem.causes().stream())
+                .filter(cause -> cause.endpoint().equals(endpoint.address()))
                 .findFirst()
-                .map(cause -> ": it " + cause.substring(label.length()))
+                .map(cause -> ": " + cause.message())
                 .orElse("");
     }
 
@@ -232,7 +233,7 @@ final class StatusChanges {
             boolean failed = was != null && was.fault().isPresent();
             if (certificate.fault().isPresent() && !failed) {
                 events.add(ClusterEvent.warning(
-                        "certificate-failing", object, certificate.fault().get()));
+                        "certificate-failing", object, certificate.fault().get().message()));
             }
         }
     }
@@ -269,11 +270,11 @@ final class StatusChanges {
     /** An application that is refused has no endpoint whose event could tell why. */
     private static boolean hasOwnEvent(Problem problem) {
         return switch (problem.state()) {
-            case Problem.DOWN -> problem.summary().endsWith(Problem.DOWN);
+            case Problem.DOWN -> problem.is(RoutingProblem.APPLICATION_DOWN);
             case Problem.DEGRADED, Problem.FAILING, Problem.VERSION, Problem.FULL -> true;
             default ->
                 problem.subject().kind().equals("certificate")
-                        && !problem.condition().isEmpty();
+                        && !problem.state().isEmpty();
         };
     }
 }

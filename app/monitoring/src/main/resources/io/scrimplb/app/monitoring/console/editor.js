@@ -3,7 +3,7 @@ import { applicationPath, find, read, readDocument, send } from './api.js';
 import { change, Effects, save, usePreview } from './changes.js';
 import { list, quoted, words, yaml } from './format.js';
 import { Invitation, Progress, whyNoInvitation } from './machines.js';
-import { Problems, Routes } from './overview.js';
+import { applicationOf, Problems, Routes } from './overview.js';
 import {
   acmeStep, BLANK, documentFields, fileFields, flagOf, hasChecks, isDocument, routeOf, settingFields, settingsOf, speaksHttp,
   takesWholePort, Terms,
@@ -281,7 +281,7 @@ function Form({ start, onCommand }) {
 function Command({ name, invitation, flag, domain, machines: before }) {
   const { site } = useContext(Shared), resource = useResource(applicationPath(name), 2000), application = resource.data;
   const joined = useResource('machines', 2000).data?.machines.find(one => one.state !== 'away' && !before.some(known => known.id === one.id));
-  const problems = application ? application.problems ?? [] : site.problems.filter(problem => problem.object.split('@')[0] === `application ${name}`);
+  const problems = application ? application.problems ?? [] : site.problems.filter(problem => applicationOf(problem)?.split('@')[0] === name);
   const tenants = before.filter(one => one.tenant).map(one => one.name);
   return html`
     <${Card} id="paste" title="On the machine of ${name}">

@@ -54,14 +54,6 @@ export const words = text => text.split(/[\s,]+/).filter(Boolean);
 /** A line of the API as a sentence. A name at its start keeps its case. */
 export const sentence = text => localTimes(text).replace(/^(the|it|its|an?|no|this|all|there|they)\b(?![-.:])/, capital).replace(/([^.?!])$/, '$1.');
 
-const CURE = /[:;] (?=(?:add|allow|change|check|choose|correct|create|free|give|invite|let|look|make|move|open|point|put|remove|rename|restart|run|send|set|start|stop|update|use) )/;
-
-/** Splits the message of a problem where its first instruction begins. The cure is missing if there is none. */
-export function causeAndCure(message) {
-  const at = message.search(CURE);
-  return at < 0 ? [message] : [message.slice(0, at), message.slice(at + 2)];
-}
-
 /** What a shell takes as one word. */
 export const quoted = text => /^[\w.,:@=/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 

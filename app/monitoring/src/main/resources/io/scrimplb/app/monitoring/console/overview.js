@@ -3,7 +3,7 @@ import { drainAt } from './actions.js';
 import { TrafficCard, Trend } from './charts.js';
 import { RecentEvents } from './events.js';
 import { FlowCard } from './flow.js';
-import { ago, bytes, causeAndCure, count, duration, list, moment, plural, sentence, transfer } from './format.js';
+import { ago, bytes, count, duration, list, localTimes, moment, plural, transfer } from './format.js';
 import {
   applicationLink, Card, Figures, Filter, html, lines, Mark, named, Page, Pending, setQuery, Shared, SPANS, SpanSwitch, Table, useCanChange,
   useContext, useResource,
@@ -17,9 +17,12 @@ const PROTECTION = {
   password: 'Password', login: 'Login', 'client-certificate': 'Client certificate', allow: 'Allow list', deny: 'Deny list', 'rate-limit': 'Rate limit',
 };
 
+/** Returns the name of the application that a problem is about, if it is about one. */
+export const applicationOf = ({ subject }) => subject.kind === 'application' ? subject.name : undefined;
+
 /** The problems, with those first whose applications have failed the most requests. */
 function worstFirst({ problems, applications }) {
-  const harm = ({ severity, object }) => severity !== 'error' ? -1 : applications.find(one => object === `application ${one.name}`)?.total?.errors ?? 0;
+  const harm = problem => problem.severity !== 'error' ? -1 : applications.find(one => one.name === applicationOf(problem))?.total?.errors ?? 0;
   return [...problems].sort((a, b) => harm(b) - harm(a));
 }
 
@@ -38,26 +41,25 @@ const isAsleep = ({ endpoints }) => endpoints.length > 0 && endpoints.every(one 
 /** The mark of an application, and in words why it is not simply fine. */
 export function stateOf(application) {
   const { problems: [worst] = [], maintenance, versions = [] } = application, other = versions.find(one => one.state !== 'serving');
-  if (worst) return { mark: worst.severity, note: sentence(causeAndCure(worst.message)[0]) };
+  if (worst) return { mark: worst.severity, note: localTimes(worst.message) };
   if (maintenance) return { mark: 'paused', note: `Closed for maintenance${maintenance.until ? ` until ${moment(maintenance.until)}` : ''}` };
   if (isAsleep(application)) return { mark: 'paused', note: 'Sleeps until the next request' };
   return { mark: 'ok', note: other && `${other.version} ${other.why}` };
 }
 
 /** Where the subject of a problem is shown: the address and the text of the link. */
-function placeOf({ object }) {
-  const application = /^application (\S+)$/.exec(object)?.[1];
+function placeOf(problem) {
+  const application = applicationOf(problem), { kind } = problem.subject;
   if (application) return [applicationLink(application), `Show ${application}`, application];
-  if (/^certificate/.test(object)) return ['#/certificates', 'Show certificates'];
-  if (/^(backend|load balancer|machine|member) /.test(object)) return ['#/machines', 'Show machines'];
-  return /shared configuration|^document /.test(object) ? ['#/events', 'Show changes'] : [];
+  if (['certificate', 'certificates', 'certificates of'].includes(kind)) return ['#/certificates', 'Show certificates'];
+  if (['backend', 'load balancer', 'member'].includes(kind)) return ['#/machines', 'Show machines'];
+  return ['shared configuration', 'configuration conflict'].includes(kind) ? ['#/events', 'Show changes'] : [];
 }
 
-/** The message of a problem, with its cure on a line of its own, and commands as code. */
-function Message({ of: { message } }) {
-  const [cause, cure] = causeAndCure(message);
-  const withCode = text => sentence(text).split(/'((?:sudo )?scrimp [^']+)'/).map((part, i) => i % 2 ? html`<code>${part}</code>` : part);
-  return html`<p>${withCode(cause)}</p>${cure && html`<p><strong>To fix it:</strong> ${withCode(cure)}</p>`}`;
+/** The message of a problem, with its hint on a line of its own, and commands as code. */
+function Message({ of: { message, hint } }) {
+  const withCode = text => localTimes(text).split(/'((?:sudo )?scrimp [^']+)'/).map((part, i) => i % 2 ? html`<code>${part}</code>` : part);
+  return html`<p>${withCode(message)}</p>${hint && html`<p><strong>To fix it:</strong> ${withCode(hint)}</p>`}`;
 }
 
 function Help({ problem }) {

@@ -12,9 +12,11 @@ import io.scrimplb.app.core.config.SharedConfigReader;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
@@ -151,9 +153,9 @@ class AlertsTest {
     private AdminStatus status(String balancer) {
         List<Problem> own = new ArrayList<>(untroubled.contains(balancer) ? List.of() : problems);
         if (endpoints.isEmpty() && !overrides.closed(clock.instant()).contains("blog")) {
-            own.add(new Problem(Subject.application("blog"), "start it").called(Problem.DOWN, "blog is down"));
+            own.add(TestProblems.inCondition(Subject.application("blog"), Problem.DOWN, "blog is down", "start it"));
         }
-        own.replaceAll(problem -> problem.on(balancer));
+        own.replaceAll(problem -> problem.withMachine(balancer));
         ApplicationStatus blog = new ApplicationStatus("blog", "http", List.of(), endpoints, null);
         List<ApplicationStatus> all = new ArrayList<>(ofTenants);
         all.add(blog);
@@ -202,17 +204,17 @@ class AlertsTest {
     @ValueSource(strings = {"virtual IP", "dns", "shared configuration", "orchestrator", "a future feature"})
     void aLastingProblemIsSentOnceWithItsEndHoweverItsTextChanges(String kind) throws Exception {
         recover();
-        problems.add(new Problem(kind, "fails"));
+        problems.add(TestProblems.of(kind, "fails"));
         start(1, webhook(Format.JSON, null));
         JsonNode began = JSON.readTree(next().body());
-        problems.set(0, new Problem(kind, "fails in another way"));
+        problems.set(0, TestProblems.of(kind, "fails in another way"));
         advance(Duration.ofSeconds(5));
         assertThat(requests).isEmpty();
         problems.clear();
         JsonNode ended = JSON.readTree(next().body());
 
         assertThat(began.path("text").asText())
-                .isEqualTo(new Problem(kind, "fails").on("lb-0").sentence())
+                .isEqualTo(TestProblems.of(kind, "fails").withMachine("lb-0").sentence())
                 .contains("lb-0");
         assertThat(ended.path("state").asText()).isEqualTo("ended");
         assertThat(ended.path("id")).isEqualTo(began.path("id"));
@@ -221,7 +223,7 @@ class AlertsTest {
     @Test
     void aProblemOfOneLoadBalancerDoesNotHideThatOfAnother() {
         recover();
-        problems.add(new Problem("state-dir", "the disk is full"));
+        problems.add(CoreProblem.STATE_NOT_SAVED.of("a file", "the disk is full", "it is lost"));
         untroubled.add("lb-1");
         start(2, webhook(Format.NTFY, null));
         assertThat(next().title()).isEqualTo("lb-0 cannot save its state");
@@ -234,7 +236,7 @@ class AlertsTest {
     @Test
     void theProblemOfALoadBalancerIsNotSolvedByItsAbsence() {
         recover();
-        problems.add(new Problem("configuration file", "has a typo"));
+        problems.add(CoreProblem.CONFIGURATION_INVALID.of( "has a typo"));
         untroubled.add("lb-1");
         start(2, webhook(Format.NTFY, null));
         assertThat(next().title()).isEqualTo("The configuration file on lb-0 is not in force");
@@ -253,7 +255,8 @@ class AlertsTest {
     void theProblemOfABackendIsSolvedOnlyWhenItIsBackWithoutIt() {
         recover();
         members.add(backend("web1-a"));
-        problems.add(new Problem(new Subject("backend", "web1"), "has a typo").reportedBy("web1-a"));
+        problems.add(
+                TestProblems.of(new Subject("backend", "web1"), "has a typo").withReporter("web1-a"));
         start(1, webhook(Format.NTFY, null));
         assertThat(next().title()).isEqualTo("web1 needs attention");
         members.clear();
@@ -281,7 +284,7 @@ class AlertsTest {
     @Test
     void aProblemOfAnApplicationIsSentByOneOfThreeLoadBalancers() {
         recover();
-        problems.add(new Problem(Subject.application("blog"), "is slow", Instant.EPOCH));
+        problems.add(TestProblems.of(Subject.application("blog"), "is slow", Instant.EPOCH));
         start(3, webhook(Format.NTFY, null));
         assertThat(next().title()).isEqualTo("blog needs attention");
         advance(Duration.ofSeconds(5));
@@ -396,15 +399,18 @@ class AlertsTest {
                     0,
                     RolloutStatus.NONE,
                     "*.evil.test"));
-            problems.add(new Problem(Subject.application("a@" + host), "fails", Instant.EPOCH)
-                    .called(lost ? Problem.DOWN : "", ""));
+            problems.add(TestProblems.inCondition(
+                    Subject.application("a@" + host),
+                    lost ? Problem.DOWN : "",
+                    "a@" + host + " needs attention",
+                    "fails"));
         }
         start(1, webhook(Format.NTFY, null));
         assertThat(Stream.generate(this::next).limit(ProblemIncidents.QUOTA + 1).map(Request::title))
                 .anyMatch(title -> title.contains("(others of *.evil.test)"));
 
         Subject own = Subject.application("blog");
-        problems.add(new Problem(own, "fails", Instant.EPOCH));
+        problems.add(TestProblems.of(own, "fails", Instant.EPOCH));
 
         assertThat(next().title()).isEqualTo("blog needs attention");
     }

@@ -3,6 +3,8 @@ package io.scrimplb.app.monitoring.alert;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.process.TestProblems;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -21,10 +23,7 @@ class IncidentTableTest {
     private static final Finding LOST = new Finding(
             IncidentKind.APPLICATION_LOST,
             "blog",
-            "application blog",
-            Problem.Severity.ERROR,
-            "blog is down",
-            "start it");
+            TestProblems.inCondition(Subject.application("blog"), Problem.DOWN, "blog is down", "start it"));
 
     private final class Balancer {
         final String id;
@@ -182,4 +181,11 @@ class IncidentTableTest {
         assertThat(balancers.values())
                 .allSatisfy(one -> assertThat(one.table.shared()).isEmpty());
     }
+
+    @Test void anIncidentThatWasSavedWithoutACodeIsRead() {
+ String line = "{'kind':'APPLICATION_LOST','subject':'blog','object':'application blog','severity':'ERROR'," + "'summary':'blog is down','state':'TOLD','seen':true," + "'since':'2026-05-01T12:00:00Z','over':'1970-01-01T00:00:00Z'}";
+
+ SharedIncident incident = SharedIncident.read(line.replace('\'', '"')).get(LOST.key());
+
+ assertThat(incident.finding().problem().sentence()).isEqualTo("blog is down"); }
 }

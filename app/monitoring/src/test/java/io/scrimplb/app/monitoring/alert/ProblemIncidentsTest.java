@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import java.net.InetSocketAddress;
@@ -53,7 +54,8 @@ class ProblemIncidentsTest {
 
     private List<Problem> applications(String prefix, int count) {
         return IntStream.range(0, count)
-                .mapToObj(i -> new Problem(Subject.application(prefix + i), "is refused", now).on("lb1"))
+                .mapToObj(i -> TestProblems.of(Subject.application(prefix + i), "is refused", now)
+                        .withMachine("lb1"))
                 .toList();
     }
 
@@ -67,14 +69,14 @@ class ProblemIncidentsTest {
         assertThat(sent).hasSize(2 * ProblemIncidents.QUOTA + 1).contains(OTHERS);
 
         sent.clear();
-        last(70, List.of(new Problem("dns", "fails").on("lb1")));
+        last(70, List.of(TestProblems.of("dns", "fails").withMachine("lb1")));
         last((int) ProblemIncidents.QUOTA_PERIOD.toSeconds(), List.of());
         last(70, applications("blog", 1));
 
         assertThat(sent)
                 .containsExactly(
-                        "DNS on lb1 has a problem",
-                        "Solved: DNS on lb1 has a problem",
+                        "lb1 has a problem",
+                        "Solved: lb1 has a problem",
                         "Solved: " + OTHERS,
                         "blog0 needs attention");
     }
@@ -97,9 +99,8 @@ class ProblemIncidentsTest {
         for (String mistake : List.of("line 1", "line 2")) {
             last(
                     70,
-                    List.of(new Problem("file", mistake)
-                            .called("", "A file is broken")
-                            .apart()));
+                    List.of(TestProblems.inCondition(new Subject("file", ""), "", "A file is broken", mistake)
+                            .withOwnAlert()));
         }
         last(40, List.of());
 
@@ -114,7 +115,7 @@ class ProblemIncidentsTest {
     @Test
     void shortProblemsAndRefusedStrangersAreSilentAndUseNoQuota() {
         last(50, applications("restarting", 100));
-        last(600, List.of(new Problem("cluster", "refused a connection")));
+        last(600, List.of(TestProblems.of("cluster", "refused a connection")));
         last(70, applications("blog", 1));
 
         assertThat(sent).containsExactly("blog0 needs attention");

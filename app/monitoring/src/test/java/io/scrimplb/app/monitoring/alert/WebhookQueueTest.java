@@ -7,6 +7,8 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.monitoring.config.AlertConfig.Format;
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
@@ -103,10 +105,7 @@ class WebhookQueueTest {
         Finding finding = new Finding(
                 IncidentKind.APPLICATION_LOST,
                 application,
-                "application " + application,
-                Problem.Severity.ERROR,
-                application + " is down",
-                "start it");
+                TestProblems.inCondition(Subject.application(application), Problem.DOWN, application + " is down", "start it"));
         worker.execute(() -> queue.add(new AlertMessage(finding, BEGIN, Optional.empty())));
     }
 
@@ -114,10 +113,7 @@ class WebhookQueueTest {
         Finding finding = new Finding(
                 IncidentKind.APPLICATION_LOST,
                 application,
-                "application " + application,
-                Problem.Severity.ERROR,
-                application + " is down",
-                "start it");
+                TestProblems.inCondition(Subject.application(application), Problem.DOWN, application + " is down", "start it"));
         worker.execute(() -> queue.add(new AlertMessage(finding, BEGIN, Optional.of(BEGIN.plusSeconds(60)))));
     }
 
@@ -153,9 +149,7 @@ class WebhookQueueTest {
         next(requests);
         // The first answer was handled before the second request.
         assertThat(problem().object()).isEqualTo("webhook 127.0.0.1");
-        assertThat(problem().message())
-                .isEqualTo("refused an alert with status 404 \"Sorry Cannot POST /hooks/…?key=… [31m…\", and it is not"
-                        + " sent again: check the url, format and token in alerts");
+        assertThat(problem().argument("response")).isEqualTo("status 404 \"Sorry Cannot POST /hooks/…?key=… [31m…\"");
         send("shop");
         next(delivered);
         assertThat(worker.submit(() -> queue.problem()).get()).isEmpty();

@@ -2,7 +2,8 @@ package io.scrimplb.app.monitoring.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Condition;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
@@ -176,14 +177,7 @@ class StatusSummaryTest {
     }
 
     private static ProblemEntry problem(String application, String message, String condition) {
-        return new ProblemEntry(
-                "application " + application,
-                Problem.Severity.ERROR,
-                application + " is down",
-                message,
-                Instant.EPOCH,
-                condition,
-                "",
-                List.of());
+        return ProblemEntry.of(TestProblems.inCondition(
+                Subject.application(application), condition, application + " is down", message));
     }
 }

@@ -2,7 +2,9 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
@@ -30,7 +32,7 @@ final class AuthCheckTest {
     }
 
     /** The program at port 3001 listens on all addresses. */
-    private static List<Diagnosis> findings(boolean tls, UpstreamSpec... upstreams) {
+    private static List<Problem> findings(boolean tls, UpstreamSpec... upstreams) {
         return AuthCheck.run(
                 ProxySpec.of(
                         List.of(new HttpListenerSpec("8443", new InetSocketAddress(8443), tls, OptionalInt.empty())),
@@ -39,33 +41,34 @@ final class AuthCheckTest {
                 address -> address.getPort() == 3001);
     }
 
-    private static void assertWarns(List<Diagnosis> findings, String text) {
-        assertThat(findings)
-                .singleElement()
-                .matches(one ->
-                        one.level() == Diagnosis.Level.WARNING && one.message().contains(text));
+    private static void assertWarns(List<Problem> findings, Problem expected) {
+        assertThat(findings).containsExactly(expected.withSeverity(Problem.Severity.WARNING));
     }
 
     @Test
     void saysNothingWithoutAuthAndFineWithoutAWayAround() {
         assertThat(findings(false, at("app", "192.0.2.1", 3001))).isEmpty();
         assertThat(findings(true, at("app", "127.0.0.1", 3000).with(AUTH), at("other", "127.0.0.1", 3001)))
-                .extracting(Diagnosis::level)
-                .containsExactly(Diagnosis.Level.OK);
+                .extracting(Problem::severity)
+                .containsExactly(Problem.Severity.OK);
     }
 
     @Test
     void warnsOfEachWayAround() {
-        assertWarns(findings(true, at("app", "192.0.2.1", 3000).with(AUTH)), "public address 192.0.2.1:3000");
-        assertWarns(findings(true, at("app", "127.0.0.1", 3001).with(AUTH)), "port 3001 on all addresses");
+        assertWarns(
+                findings(true, at("app", "192.0.2.1", 3000).with(AUTH)),
+                DoctorFinding.AUTH_PUBLIC_ENDPOINT.of("app", "192.0.2.1:3000"));
+        assertWarns(
+                findings(true, at("app", "127.0.0.1", 3001).with(AUTH)), DoctorFinding.AUTH_OPEN_PORT.of("app", 3001));
         assertWarns(
                 findings(true, at("app", "10.0.0.1", 3000).with(AUTH), at("other", "10.0.0.1", 3000)),
-                "without auth through other");
+                DoctorFinding.AUTH_SHARED_ENDPOINT.of("app", "other"));
     }
 
     @Test
     void warnsOfPasswordsInClearText() {
-        assertWarns(findings(false, at("app", "10.0.0.1", 3000).with(AUTH)), "clear text at port 8443");
+        assertWarns(
+                findings(false, at("app", "10.0.0.1", 3000).with(AUTH)), DoctorFinding.AUTH_CLEAR_TEXT.of("app", 8443));
     }
 
     @Test
@@ -74,7 +77,8 @@ final class AuthCheckTest {
         var guarded = Application.named("app").withPort(3000).withOptions(settings);
 
         assertWarns(
-                AuthCheck.run(List.of(guarded, TestCluster.http("open")), port -> true), "app listens at port 3000");
+                AuthCheck.run(List.of(guarded, TestCluster.http("open")), port -> true),
+                DoctorFinding.AUTH_OPEN_PORT.of("app", 3000));
         assertThat(AuthCheck.run(List.of(guarded), port -> false)).isEmpty();
     }
 }

@@ -4,10 +4,16 @@ import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.app.monitoring.doctor.Diagnosis.Level;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.process.TestProblems;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -30,22 +36,30 @@ class DoctorTest {
                             new CountDownLatch(1).await();
                             return List.of();
                         }),
-                        new Check("good", () -> List.of(Diagnosis.ok("good", "fine")))),
+                        new Check("good", () -> List.of(DoctorFinding.DISK_SUFFICIENT.of()))),
                 Duration.ofSeconds(2));
 
         assertThat(doctor.run())
+                .map(finding -> Doctor.checkOf(finding) + " " + finding.severity() + " "
+                        + finding.code().id() + " " + finding.arguments())
                 .containsExactly(
-                        new Diagnosis("broken", Level.UNKNOWN, "the check failed: no disk"),
-                        new Diagnosis("slow", Level.UNKNOWN, "the check took too long"),
-                        new Diagnosis("good", Level.OK, "fine"));
+                        "broken UNKNOWN check-failed {error=no disk}",
+                        "slow UNKNOWN check-timed-out {}",
+                        "disk OK disk-sufficient {}");
     }
 
     @Test
     void manyFindingsOfOneCheckAreCounted() {
-        Doctor doctor =
-                new Doctor(List.of(new Check("many", () -> Collections.nCopies(50, Diagnosis.fault("many", "dead")))));
+        Doctor doctor = new Doctor(List.of(
+                new Check("many", () -> Collections.nCopies(50, DoctorFinding.ALL_SEEDS_UNREACHABLE.of("seed")))));
 
-        assertThat(doctor.run()).hasSize(21).last().isEqualTo(new Diagnosis("many", Level.FAULT, "and 30 more"));
+        assertThat(doctor.run())
+                .hasSize(21)
+                .last()
+                .isEqualTo(DoctorFinding.FINDINGS_OMITTED
+                        .of(30)
+                        .withSubject(new Subject("seeds", ""))
+                        .withSeverity(Problem.Severity.ERROR));
     }
 
     @Test
@@ -57,9 +71,9 @@ class DoctorTest {
             end.await();
             return null;
         })));
-        CompletableFuture<List<Diagnosis>> first = CompletableFuture.supplyAsync(doctor::run);
+        CompletableFuture<List<Problem>> first = CompletableFuture.supplyAsync(doctor::run);
         started.await();
-        CompletableFuture<List<Diagnosis>> second = new CompletableFuture<>();
+        CompletableFuture<List<Problem>> second = new CompletableFuture<>();
         Thread waiting = new Thread(() -> {
             try {
                 second.complete(doctor.run());
@@ -83,9 +97,9 @@ class DoctorTest {
         Doctor doctor = new Doctor(List.of(new Check("one", () -> {
             started.countDown();
             end.await();
-            return List.of(Diagnosis.ok("one", "run " + runs.incrementAndGet()));
+            return List.of(TestProblems.of("one", "run " + runs.incrementAndGet()));
         })));
-        CompletableFuture<List<Diagnosis>> first = CompletableFuture.supplyAsync(doctor::run);
+        CompletableFuture<List<Problem>> first = CompletableFuture.supplyAsync(doctor::run);
         started.await();
         Thread second = new Thread(() -> assertThat(doctor.run()).isEqualTo(first.join()));
         second.start();
@@ -93,7 +107,19 @@ class DoctorTest {
         end.countDown();
         second.join();
 
-        assertThat(first.get()).extracting(Diagnosis::message).containsExactly("run 1");
-        assertThat(doctor.run()).extracting(Diagnosis::message).containsExactly("run 2");
+        assertThat(first.get()).extracting(Problem::message).containsExactly("run 1");
+        assertThat(doctor.run()).extracting(Problem::message).containsExactly("run 2");
+    }
+
+    @Test
+    void aLoadBalancerAndTheBackendOnItsMachineAreNotCalledACluster() {
+        Member balancer = new Member("a", "vps", Role.LOAD_BALANCER, new InetSocketAddress("10.0.0.1", 9999));
+        Member beside = new Member("b", "vps-backend-471e", Role.BACKEND, new InetSocketAddress("127.0.0.1", 10_000));
+        Member namesake = new Member("c", "vps", Role.BACKEND, new InetSocketAddress("10.0.0.2", 10_000));
+
+        assertThat(LoadBalancerChecks.machines(List.of(balancer, beside)).code())
+                .isEqualTo(DoctorFinding.SINGLE_MACHINE);
+        assertThat(LoadBalancerChecks.machines(List.of(balancer, namesake)).code())
+                .isEqualTo(DoctorFinding.CLUSTER_MEMBERS);
     }
 }

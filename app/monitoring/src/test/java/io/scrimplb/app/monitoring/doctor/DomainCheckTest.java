@@ -2,7 +2,8 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.monitoring.doctor.Diagnosis.Level;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
 import java.net.InetAddress;
@@ -20,28 +21,24 @@ class DomainCheckTest {
     @Test
     void findsDomainsThatLeadElsewhereOrNowhere() throws Exception {
         assertThat(check(PUBLIC, "blog.example.com", "*.shop.example.com", "old.example.com", "new.example.com"))
-                .extracting(Diagnosis::level, Diagnosis::message)
-                .satisfiesExactly(
-                        right -> assertThat(right.toList())
-                                .containsExactly(Level.OK, "*.shop.example.com, blog.example.com lead to this cluster"),
-                        absent -> assertThat(absent.toList().toString())
-                                .contains("WARNING", "new.example.com has no address in DNS", "such as " + PUBLIC),
-                        foreign -> assertThat(foreign.toList().toString())
-                                .contains("WARNING", "old.example.com (203.0.113.9) leads to an address that no"));
+                .containsExactly(
+                        DoctorFinding.DNS_CORRECT.of("*.shop.example.com, blog.example.com"),
+                        DoctorFinding.DNS_RECORD_MISSING.of("new.example.com", PUBLIC),
+                        DoctorFinding.DNS_POINTS_ELSEWHERE.of("old.example.com (203.0.113.9)", PUBLIC));
     }
 
     @Test
     void proposesAnIpv6AddressWithoutItsInterface() throws Exception {
         assertThat(check("2001:db8::7%1", "new.example.com"))
                 .singleElement()
-                .satisfies(absent -> assertThat(absent.message()).endsWith("such as 2001:db8:0:0:0:0:0:7"));
+                .satisfies(absent -> assertThat(absent.argument("address")).isEqualTo("2001:db8:0:0:0:0:0:7"));
     }
 
     @Test
     void doesNotJudgeAPublicAddressThatMayBeTranslated() throws Exception {
         assertThat(check("10.0.0.1", "blog.example.com"))
-                .extracting(Diagnosis::level)
-                .containsExactly(Level.UNKNOWN);
+                .extracting(Problem::severity)
+                .containsExactly(Problem.Severity.UNKNOWN);
     }
 
     @Test
@@ -64,7 +61,7 @@ class DomainCheckTest {
                 .containsExactly("*.example.com", "blog.example.com", "db.example.com");
     }
 
-    private static List<Diagnosis> check(String own, String... domains) throws Exception {
+    private static List<Problem> check(String own, String... domains) throws Exception {
         return DomainCheck.run(List.of(domains), Set.of(InetAddress.getByName(own)), name -> {
             String address = RECORDS.get(name);
             if (address == null) {

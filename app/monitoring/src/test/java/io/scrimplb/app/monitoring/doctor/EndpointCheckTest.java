@@ -2,7 +2,9 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.monitoring.doctor.Diagnosis.Level;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.proxy.telemetry.EndpointFact;
@@ -28,14 +30,12 @@ class EndpointCheckTest {
                     List.of(application("blog", alive), application("shop", dead), application("wiki"));
 
             assertThat(EndpointCheck.run(applications, Set.of()))
-                    .satisfiesExactly(
-                            good -> assertThat(good.message()).isEqualTo("1 of 3 accept connections"),
-                            shop -> assertThat(shop.message())
-                                    .startsWith(
-                                            "shop refuses connections at " + dead + ": start it, or correct its port"));
+                    .containsExactly(
+                            DoctorFinding.APPLICATIONS_LISTENING.of(1, 3),
+                            RoutingProblem.PORT_CLOSED.about("shop", dead));
             assertThat(EndpointCheck.run(applications, Set.of("shop")))
-                    .extracting(Diagnosis::level)
-                    .containsExactly(Level.OK);
+                    .extracting(Problem::severity)
+                    .containsExactly(Problem.Severity.OK);
         }
     }
 
@@ -50,8 +50,8 @@ class EndpointCheckTest {
                     null);
 
             assertThat(EndpointCheck.run(List.of(vpn), Set.of()))
-                    .extracting(Diagnosis::level)
-                    .containsExactly(Level.UNKNOWN);
+                    .extracting(Problem::severity)
+                    .containsExactly(Problem.Severity.UNKNOWN);
         }
     }
 
@@ -71,35 +71,31 @@ class EndpointCheckTest {
         var shop = new ApplicationStatus("shop", "https", List.of(), List.of(ejected), null);
 
         assertThat(EndpointCheck.run(List.of(application("blog", address), shop), Set.of("shop")))
-                .extracting(Diagnosis::message)
-                .containsExactly("1 of 2 accept connections");
+                .containsExactly(DoctorFinding.APPLICATIONS_LISTENING.of(1, 2));
     }
 
     @Test
     void theLimitOfOpenFilesHasToBeEnoughForTheConnections() {
-        assertThat(ProcessCheck.files(100, 1_024, 20_000).level()).isEqualTo(Level.WARNING);
-        assertThat(ProcessCheck.files(100, 1_024, 20_000).message()).contains("LimitNOFILE=40500");
-        assertThat(ProcessCheck.files(1_000, 1_024, 100).level()).isEqualTo(Level.FAULT);
-        assertThat(ProcessCheck.files(100, 65_536, 20_000).level()).isEqualTo(Level.OK);
+        assertThat(ProcessCheck.files(100, 1_024, 20_000).severity()).isEqualTo(Problem.Severity.WARNING);
+        assertThat(ProcessCheck.files(100, 1_024, 20_000).hint()).contains("LimitNOFILE=40500");
+        assertThat(ProcessCheck.files(1_000, 1_024, 100).severity()).isEqualTo(Problem.Severity.ERROR);
+        assertThat(ProcessCheck.files(100, 65_536, 20_000).severity()).isEqualTo(Problem.Severity.OK);
     }
 
     @Test
     void aDiskThatIsNearlyFullIsAWarningAndAFullOneAFault() {
         Path log = Path.of("/var/log/access.log");
         assertThat(DiskCheck.evaluate("the access log", log, 10L << 30, 100L << 30)
-                        .level())
-                .isEqualTo(Level.OK);
+                        .severity())
+                .isEqualTo(Problem.Severity.OK);
         assertThat(DiskCheck.evaluate("the access log", log, 300L << 20, 100L << 30))
-                .isEqualTo(
-                        Diagnosis.warning(
-                                "disk",
-                                "only 300 MB are free at /var/log/access.log, for the access log: make room before it is full"));
+                .isEqualTo(DoctorFinding.DISK_NEARLY_FULL.of(300, log, "the access log"));
         assertThat(DiskCheck.evaluate("certificates", Path.of("/data"), 90L << 20, 100L << 20)
-                        .level())
+                        .severity())
                 .as("a small disk that is nearly empty")
-                .isEqualTo(Level.OK);
-        assertThat(DiskCheck.evaluate("the access log", log, 0, 100L << 30).level())
-                .isEqualTo(Level.FAULT);
+                .isEqualTo(Problem.Severity.OK);
+        assertThat(DiskCheck.evaluate("the access log", log, 0, 100L << 30).severity())
+                .isEqualTo(Problem.Severity.ERROR);
     }
 
     private static ApplicationStatus application(String name, String... endpoints) {

@@ -6,7 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
-import io.scrimplb.app.monitoring.doctor.Diagnosis.Level;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
@@ -65,7 +66,7 @@ class PortCheckTest {
 
         own.probe(List.of(port, closed));
 
-        String results = (port < closed ? "'%1$d':'open','%2$d':'refused'" : "'%2$d':'refused','%1$d':'open'")
+        String results = (port < closed ? "'%1$d':'listening','%2$d':'refused'" : "'%2$d':'refused','%1$d':'listening'")
                 .formatted(port, closed);
         assertThat(sent)
                 .map(text -> text.replace('"', '\''))
@@ -76,25 +77,19 @@ class PortCheckTest {
 
     @Test
     void saysThatAllIsWellIfTheOtherLoadBalancerReachesAllPorts() {
-        List<Diagnosis> findings = check(open.getLocalPort());
+        List<Problem> findings = check(open.getLocalPort());
 
-        assertThat(findings).extracting(Diagnosis::check).containsExactly("ports", "clock", "versions");
-        assertThat(findings).extracting(Diagnosis::level).containsOnly(Level.OK);
+        assertThat(findings).extracting(Doctor::checkOf).containsExactly("ports", "clock", "versions");
+        assertThat(findings).extracting(Problem::severity).containsOnly(Problem.Severity.OK);
     }
 
     @Test
     void namesThePortThatTheOtherCannotReach() {
-        List<Diagnosis> findings = check(open.getLocalPort(), closed);
+        List<Problem> findings = check(open.getLocalPort(), closed);
 
         assertThat(findings)
-                .filteredOn(finding -> finding.level() == Level.FAULT)
-                .singleElement()
-                .satisfies(fault -> {
-                    assertThat(fault.check()).isEqualTo("ports");
-                    assertThat(fault.message())
-                            .startsWith("lb-b cannot reach port " + closed + " of this machine")
-                            .contains("firewall");
-                });
+                .filteredOn(finding -> finding.severity() == Problem.Severity.ERROR)
+                .containsExactly(DoctorFinding.PORTS_REJECTED.of("lb-b", "port " + closed));
     }
 
     @Test
@@ -102,20 +97,16 @@ class PortCheckTest {
         other.close();
         other = join("lb-b", "0.9", Clock.offset(Clock.systemUTC(), Duration.ofSeconds(-90)), PATIENCE);
 
-        List<Diagnosis> findings = check(open.getLocalPort());
+        List<Problem> findings = check(open.getLocalPort());
 
         assertThat(findings)
-                .filteredOn(finding -> finding.check().equals("clock"))
+                .filteredOn(finding -> Doctor.checkOf(finding).equals("clock"))
                 .singleElement()
                 .satisfies(clock -> {
-                    assertThat(clock.level()).isEqualTo(Level.FAULT);
-                    assertThat(clock.message()).matches("the clock of lb-b is [89]. s behind .*");
+                    assertThat(clock.severity()).isEqualTo(Problem.Severity.ERROR);
+                    assertThat(clock.summary()).matches("The clock of lb-b is [89]. s behind .*");
                 });
-        assertThat(findings)
-                .contains(new Diagnosis(
-                        "versions",
-                        Level.WARNING,
-                        "lb-b has version 0.9 and this load balancer 1.0: update the older one"));
+        assertThat(findings).contains(DoctorFinding.VERSIONS_DIFFER.of("lb-b", "0.9", "1.0"));
     }
 
     @Test
@@ -123,13 +114,13 @@ class PortCheckTest {
         try (PeerProbe alone = join("lb-a", "1.0", Clock.systemUTC(), Duration.ofMillis(50))) {
             network.lose(message -> true);
             assertThat(check(alone, open.getLocalPort()))
-                    .extracting(Diagnosis::level)
-                    .containsExactly(Level.UNKNOWN);
+                    .extracting(Problem::severity)
+                    .containsExactly(Problem.Severity.UNKNOWN);
 
             network.leave("lb-b");
             assertThat(check(alone, open.getLocalPort()))
-                    .extracting(Diagnosis::level)
-                    .containsOnly(Level.UNKNOWN);
+                    .extracting(Problem::severity)
+                    .containsOnly(Problem.Severity.UNKNOWN);
         }
     }
 
@@ -147,7 +138,7 @@ class PortCheckTest {
             network.send(new SimulatedNetwork.Message("lb-a", "lb-b", "doctor-answer", "99 0 0 1 " + content));
         }
 
-        assertThat(check(open.getLocalPort())).extracting(Diagnosis::level).containsOnly(Level.OK);
+        assertThat(check(open.getLocalPort())).extracting(Problem::severity).containsOnly(Problem.Severity.OK);
     }
 
     @Test
@@ -156,15 +147,16 @@ class PortCheckTest {
                 DatagramSocket firewall = new DatagramSocket(0, LOOPBACK)) {
             var server = CompletableFuture.runAsync(() -> loseOnePacketAndNegotiate(quic));
 
-            List<Diagnosis> findings = http3(Map.of(quic.getLocalPort(), 0L, firewall.getLocalPort(), 0L));
+            List<Problem> findings = http3(Map.of(quic.getLocalPort(), 0L, firewall.getLocalPort(), 0L));
 
             server.join();
-            assertThat(findings).extracting(Diagnosis::level).containsExactlyInAnyOrder(Level.OK, Level.WARNING);
             assertThat(findings)
-                    .extracting(Diagnosis::message)
-                    .contains("UDP port " + quic.getLocalPort() + " (HTTP/3) is open, and lb-b reaches it")
-                    .anyMatch(message -> message.startsWith("lb-b cannot reach UDP port " + firewall.getLocalPort())
-                            && message.contains("Allow UDP"));
+                    .extracting(Problem::severity)
+                    .containsExactlyInAnyOrder(Problem.Severity.OK, Problem.Severity.WARNING);
+            assertThat(findings)
+                    .contains(
+                            DoctorFinding.HTTP3_REACHABLE.of(quic.getLocalPort(), "lb-b"),
+                            DoctorFinding.HTTP3_BLOCKED.of("lb-b", firewall.getLocalPort()));
         }
     }
 
@@ -173,8 +165,8 @@ class PortCheckTest {
         network.leave("lb-b");
 
         assertThat(http3(Map.of(443, 0L, 8443, 1L)))
-                .extracting(Diagnosis::level)
-                .containsExactly(Level.UNKNOWN, Level.OK);
+                .extracting(Problem::severity)
+                .containsExactly(Problem.Severity.UNKNOWN, Problem.Severity.OK);
     }
 
     private static void loseOnePacketAndNegotiate(DatagramSocket socket) {
@@ -190,19 +182,19 @@ class PortCheckTest {
         }
     }
 
-    private List<Diagnosis> http3(Map<Integer, Long> connections) {
+    private List<Problem> http3(Map<Integer, Long> connections) {
         return new PortCheck(own, "1.0")
                 .run(List.of(), cluster.getLocalPort(), new Http3Check(new TreeMap<>(connections))).stream()
-                        .filter(finding -> finding.message().contains("HTTP/3"))
+                        .filter(finding -> finding.sentence().contains("HTTP/3"))
                         .toList();
     }
 
-    private List<Diagnosis> check(int... ports) {
+    private List<Problem> check(int... ports) {
 
         return check(own, ports);
     }
 
-    private List<Diagnosis> check(PeerProbe view, int... ports) {
+    private List<Problem> check(PeerProbe view, int... ports) {
         List<ListenerStatus> listeners = Arrays.stream(ports)
                 .mapToObj(port -> new ListenerStatus("" + port, "0.0.0.0:" + port, "http", true))
                 .toList();

@@ -6,6 +6,7 @@ import io.scrimplb.app.core.certificates.CertificateSource;
 import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.metrics.AppMetrics;
 import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.routing.registry.MemberEvent;
 import io.scrimplb.app.routing.status.ClusterMetrics;
 import io.scrimplb.membership.MembershipStats;
@@ -225,7 +226,14 @@ class MetricsTest {
         Instant now = Instant.now();
         List<CertificateStatus> many = new ArrayList<>();
         many.add(certificate("over.pem", now.minusSeconds(100)));
-        many.add(new CertificateStatus("none.pem", CertificateSource.FILE, List.of(), null, null, "is empty", null));
+        many.add(new CertificateStatus(
+                "none.pem",
+                CertificateSource.FILE,
+                List.of(),
+                null,
+                null,
+                TestProblems.of("certificate", "is empty"),
+                null));
         for (int i = 0; i < LoadBalancerMetrics.MAX_CERTIFICATES + 10; i++) {
             many.add(certificate(i + ".pem", now.plusSeconds(1000 + 100L * i)));
         }

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
@@ -136,12 +137,16 @@ final class FleetViewTest {
 
     @Test
     void whatSeveralSayIsShownOnceWithTheEarliestTime() {
-        Problem early = new Problem(Subject.application("blog"), "has no domain", LONG_AGO).on("lb-b");
-        fleet.get("lb-a").problems.add(new Problem(early.subject(), early.message(), Instant.now()).on("lb-a"));
+        Problem early = TestProblems.of(Subject.application("blog"), "has no domain", LONG_AGO)
+                .withMachine("lb-b");
+        fleet.get("lb-a")
+                .problems
+                .add(TestProblems.of(early.subject(), early.message(), Instant.now())
+                        .withMachine("lb-a"));
         fleet.get("lb-b").problems.add(early);
         fleet.get("lb-b")
                 .problems
-                .add(new Problem(new Subject("listener", "80"), "is in use", LONG_AGO.plusSeconds(1)));
+                .add(TestProblems.of(new Subject("listener", "80"), "is in use", LONG_AGO.plusSeconds(1)));
 
         JsonNode problems = read("lb-a", FleetPart.PROBLEMS, "").path("problems");
 

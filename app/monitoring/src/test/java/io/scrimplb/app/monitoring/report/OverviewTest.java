@@ -10,8 +10,8 @@ import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.monitoring.api.FleetResources;
 import io.scrimplb.app.monitoring.api.HistoryResources;
@@ -181,7 +181,7 @@ final class OverviewTest {
     @Test
     void anApplicationWithAProblemComesFirstAlsoIfOnlyTheOtherLoadBalancerSeesIt() {
         Stream.of("a", "b", "c", "d").forEach(name -> offer(name, ":443 " + name + ".test/"));
-        fleet.get("lb-b").problems.add(new Problem(Subject.application("d"), "is odd", Instant.EPOCH));
+        fleet.get("lb-b").problems.add(TestProblems.of(Subject.application("d"), "is odd", Instant.EPOCH));
 
         assertThat(overview.page(HistorySpan.DAY, "", 0, 2).path("applications"))
                 .extracting(row -> row.path("name").asText())

@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.certificates.CertificateSource;
 import io.scrimplb.app.core.certificates.CertificateStatus;
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.process.TestProblems;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
@@ -57,16 +60,18 @@ final class StatusChangesTest {
         }
 
         Look problem(Subject object, String message) {
-            problems.add(new Problem(object, message, Instant.EPOCH));
+            problems.add(TestProblems.of(object, message, Instant.EPOCH));
             return this;
         }
 
         Look down(String message) {
-            problems.add(new Problem(Subject.application("blog"), message).called(Problem.DOWN, "blog is down"));
+            problems.add(RoutingProblem.APPLICATION_DOWN
+                    .about("blog")
+                    .withCause(TestProblems.of("endpoint", message).withEndpoint(ADDRESS)));
             return this;
         }
 
-        Look withoutCertificate(String why) {
+        Look withoutCertificate(Problem why) {
             certificates.add(new CertificateStatus("a.test", CertificateSource.ACME, List.of(), null, null, why, null));
             return this;
         }
@@ -106,7 +111,7 @@ final class StatusChangesTest {
         Look well = new Look().blog(Map.of("web-1", "1.0"));
         Look ill = new Look()
                 .blog(Map.of("web-1", "1.0"), EndpointFact.EJECTED)
-                .down(ADDRESS + " refuses connections: start the application there");
+                .down("it refuses connections: start the application there");
 
         assertThat(changes(well, ill))
                 .containsExactly(
@@ -144,10 +149,10 @@ final class StatusChangesTest {
 
     @Test
     void anOrderOfACertificateIsToldOnlyWhenItFails() {
-        Look ordered = new Look().withoutCertificate(CertificateStatus.BEING_ORDERED);
+        Look ordered = new Look().withoutCertificate(CoreProblem.CERTIFICATE_BEING_ORDERED.about("a.test"));
 
         assertThat(changes(new Look(), ordered)).isEmpty();
-        assertThat(changes(ordered, new Look().withoutCertificate("was refused")))
+        assertThat(changes(ordered, new Look().withoutCertificate(TestProblems.of("certificate", "was refused"))))
                 .containsExactly("certificate-failing, certificate a.test: was refused");
     }
 

@@ -6,10 +6,13 @@ import io.scrimplb.app.core.certificates.CertificateSource;
 import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfigReader;
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.ProblemCode;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
-import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
@@ -39,17 +42,49 @@ import org.junit.jupiter.api.Test;
 final class ProblemMonitorTest {
     private static final Claims TENANT = new Claims(List.of("*.evil.test"), List.of());
 
+    private static final ProblemCode BROKEN = new ProblemCode.Received(
+            "broken",
+            ProblemCode.error(Subject.APPLICATION_FILE, "A file in apps.d on {machine} is broken", "{error}", ""));
+    private static final ProblemCode STOPPED = new ProblemCode.Received(
+            "stopped",
+            ProblemCode.error(
+                            "docker",
+                            "A container on {machine} is stopped",
+                            "The container of {application} on {machine} is stopped.",
+                            "Start it.")
+                    .withCondition(Problem.DOWN));
+
     private final ReportedProblems reported = new ReportedProblems();
     private final ProblemMonitor monitor =
             new ProblemMonitor(reported, new HighErrorRate(new FakeTraffic()), text -> text);
     private final List<MemberStatus> members = new ArrayList<>();
     private final List<ApplicationStatus> applications = new ArrayList<>();
-    private final Map<String, String> causes = new HashMap<>();
+    private final Map<String, Problem> causes = new HashMap<>();
     private final List<CertificateStatus> certificates = new ArrayList<>();
     private final List<Problem> listed = new ArrayList<>();
     private final Set<String> absent = new HashSet<>();
     private SharedConfig shared = SharedConfig.EMPTY;
     private Instant now = Instant.parse("2026-05-01T12:00:00Z");
+
+    ProblemMonitorTest() {
+        reported.addCatalogue(new ProblemCode.Catalogue() {
+            @Override
+            public List<ProblemCode> problemCodes() {
+                return List.of(BROKEN, STOPPED);
+            }
+        });
+    }
+
+    private static Entry entry(String kind, String name, String endpoint, boolean error, String text) {
+        return new Entry(BROKEN.id(), kind, name, endpoint, error, Map.of("error", text));
+    }
+
+    private List<String> causeCodes() {
+        return judge().problems().stream()
+                .flatMap(problem -> problem.causes().stream())
+                .map(cause -> cause.code().id())
+                .toList();
+    }
 
     private Member join(String id, Claims claims, String seenAt) {
         Member member = new Member(id, "web1", Role.BACKEND, new InetSocketAddress("192.168.1.10", 10_000));
@@ -98,14 +133,15 @@ final class ProblemMonitorTest {
 
     @Test
     void onlyAnEngineOutageOfTheOperatorWarnsAgainstRemovingAClosedApplication() {
-        listed.add(new Problem(Subject.application("admin"), "remove it").called(Problem.CLOSED, "admin stays closed"));
+        listed.add(TestProblems.inCondition(
+                Subject.application("admin"), Problem.CLOSED, "admin stays closed", "remove it"));
         var outage = new MemberProblems(List.of(), Map.of(), true);
 
         reported.problemsChanged(join("b", TENANT, "192.168.1.10"), outage);
         assertThat(sentences()).containsExactly("admin stays closed: remove it");
 
         reported.problemsChanged(join("a", Claims.UNLIMITED, "192.168.1.10"), outage);
-        assertThat(sentences()).singleElement().asString().contains("a container on web1", "do not remove it");
+        assertThat(causeCodes()).containsExactly("container-may-return");
     }
 
     @Test
@@ -119,12 +155,12 @@ final class ProblemMonitorTest {
                 MemberStatus.Condition.PRESENT,
                 true,
                 Claims.UNLIMITED));
-        listed.add(new Problem(Subject.APPLICATION_FILE, "blog.yaml is broken"));
+        listed.add(BROKEN.of("blog.yaml is broken"));
 
         report(
                 join("a", Claims.UNLIMITED, "192.168.1.10"),
-                new Entry(Subject.APPLICATION_FILE, "", "", true, "blog.yaml is broken"),
-                new Entry(Subject.APPLICATION_FILE, "", "", true, "wiki.yaml is broken"));
+                entry(Subject.APPLICATION_FILE, "", "", true, "blog.yaml is broken"),
+                entry(Subject.APPLICATION_FILE, "", "", true, "wiki.yaml is broken"));
 
         assertThat(sentences())
                 .hasSize(2)
@@ -138,12 +174,16 @@ final class ProblemMonitorTest {
         offer("blog", "a", 1, Map.of());
         offer("shop", "a", 2, Map.of(EndpointFact.EJECTED, now));
         offer("wiki", "a", 3, Map.of());
-        causes.put("shop 192.168.1.10:2", "does not answer: restart it");
-        report(web, new Entry("application", "blog", "1", true, "is silent: start it"));
+        causes.put("shop 192.168.1.10:2", RoutingProblem.ENDPOINT_NOT_RESPONDING.about("shop", "192.168.1.10:2"));
+        report(
+                web,
+                ReportedProblems.toEntry(
+                        RoutingProblem.PORT_CLOSED.about("blog", "port 1").withEndpoint("1")));
 
         assertThat(sentences())
                 .containsExactly(
-                        "blog is down: web1:1 is silent: start it", "shop is down: web1:2 does not answer: restart it");
+                        "blog is down: Nothing is listening on web1:1. Hint: Start the application, or correct its port.",
+                        "shop is down: web1:2 accepts connections but does not answer. Hint: Restart the application.");
         assertThat(judge().applications())
                 .map(one -> one.endpoints().get(0).serves())
                 .containsExactly(false, false, true);
@@ -171,12 +211,21 @@ final class ProblemMonitorTest {
 
     @Test
     void aMissingCertificateComesBeforeThePortThatLacksIt() {
-        listed.add(new Problem(new Subject("listener", "443"), "clients get a self-signed one", Instant.EPOCH)
-                .called(Problem.SELF_SIGNED + " 443", "There is no certificate"));
+        listed.add(TestProblems.inCondition(
+                new Subject("listener", "443"),
+                Problem.SELF_SIGNED,
+                "There is no certificate",
+                "clients get a self-signed one"));
         assertThat(judge().problems()).map(Problem::severity).containsExactly(Problem.Severity.ERROR);
 
-        certificates.add(
-                new CertificateStatus("a.test", CertificateSource.ACME, List.of(), null, null, "was refused", null));
+        certificates.add(new CertificateStatus(
+                "a.test",
+                CertificateSource.ACME,
+                List.of(),
+                null,
+                null,
+                TestProblems.of("certificate", "was refused"),
+                null));
 
         assertThat(judge().problems())
                 .map(one -> one.severity() + " " + one.summary())
@@ -189,9 +238,9 @@ final class ProblemMonitorTest {
         offer("blog", "a", 1, Map.of());
         report(
                 web,
-                new Entry("application", "blog", "", false, "has a note"),
-                new Entry("application-config-dir", "blog", "", false, "has a typo"),
-                new Entry("state-dir", "", "", false, "is full"));
+                entry("application", "blog", "", false, "has a note"),
+                entry("application-config-dir", "blog", "", false, "has a typo"),
+                entry("state-dir", "", "", false, "is full"));
 
         assertThat(judge().problems()).map(Problem::reporter).containsExactly("web1-a", "web1-a", "web1-a");
     }
@@ -200,7 +249,7 @@ final class ProblemMonitorTest {
     void aNatIsNamedIfTheAddressesShowIt() {
         join("a", Claims.UNLIMITED, "203.0.113.7");
         offer("blog", "a", 1, Map.of(EndpointFact.EJECTED, now));
-        causes.put("blog 192.168.1.10:1", EndpointProblems.UNREACHABLE + ": start it");
+        causes.put("blog 192.168.1.10:1", RoutingProblem.ENDPOINT_UNREACHABLE.of("192.168.1.10:1", "192.168.1.10", 1));
 
         assertThat(sentences()).singleElement().asString().contains("NAT", "192.168.1.10", "203.0.113.7", "tunnel");
     }
@@ -211,9 +260,11 @@ final class ProblemMonitorTest {
         offer("blog", "a", 1, Map.of());
         report(
                 web,
-                new Entry("application", "blog", "1", true, EndpointProblems.ELSEWHERE + "192.168.1.10: listen there"));
+                ReportedProblems.toEntry(RoutingProblem.WRONG_LISTEN_ADDRESS
+                        .about("blog", "port 1", "192.168.1.10", "127.0.0.1")
+                        .withEndpoint("1")));
 
-        assertThat(sentences()).singleElement().asString().contains("NAT", "set tunnel to auto");
+        assertThat(causeCodes()).containsExactly("endpoint-behind-nat");
     }
 
     @Test
@@ -221,7 +272,7 @@ final class ProblemMonitorTest {
         Member web = join("a", Claims.UNLIMITED, "192.168.1.10");
         offer("blog", "a", 1, Map.of(EndpointFact.SLEEPING, now));
         offer("shop", "a", 2, Map.of(EndpointFact.DRAINING, now));
-        report(web, new Entry("application", "blog", "1", true, "is silent"));
+        report(web, entry("application", "blog", "1", true, "is silent"));
         assertThat(sentences()).singleElement().asString().startsWith("shop is down: web1:2 was taken out of service");
 
         shared = SharedConfigReader.read(Map.of("applications", Map.of("shop", "{\"maintenance\": {}}")))
@@ -236,7 +287,7 @@ final class ProblemMonitorTest {
         assertThat(sentences()).isEmpty();
         Instant forgotten = now.plus(Duration.ofMinutes(10));
         applications.replaceAll(one -> new ApplicationStatus(one.name(), "http", one.routes(), List.of(), forgotten));
-        assertThat(sentences()).hasSize(2).allMatch(line -> line.contains("its machine web1 is away"));
+        assertThat(causeCodes()).containsExactly("machine-away", "machine-away");
 
         applications.remove(1);
         assertThat(sentences()).hasSize(1);
@@ -255,7 +306,7 @@ final class ProblemMonitorTest {
         applications.replaceAll(one -> new ApplicationStatus(one.name(), "http", one.routes(), List.of(), now));
         assertThat(sentences()).hasSize(1);
         applications.clear();
-        assertThat(sentences()).singleElement().asString().endsWith("run 'scrimp revoke web1'");
+        assertThat(sentences()).singleElement().asString().endsWith("run 'scrimp revoke web1'.");
 
         absent.clear();
 
@@ -284,8 +335,8 @@ final class ProblemMonitorTest {
         offer("shop", "b", 2, Map.of());
         report(
                 web,
-                new Entry("application-config-dir", "blog", "", true, "allow: unknown key"),
-                new Entry("application-config-dir", "shop", "", true, "is no YAML"));
+                entry("application-config-dir", "blog", "", true, "allow: unknown key"),
+                entry("application-config-dir", "shop", "", true, "is no YAML"));
 
         assertThat(judge().problems())
                 .map(problem -> problem.object() + ", " + problem.sentence())
@@ -300,10 +351,10 @@ final class ProblemMonitorTest {
         offer("blog", "a", 1, Map.of());
         report(
                 join("b", TENANT, "192.168.1.10"),
-                new Entry("application", "blog", "1", true, "is silent"),
-                new Entry("application", "blog", "", true, "is hacked"),
-                new Entry("certificate", "bank.test", "", true, "has expired\n\u001b[31m"),
-                new Entry("docker", "", "", true, "is broken"));
+                entry("application", "blog", "1", true, "is silent"),
+                entry("application", "blog", "", true, "is hacked"),
+                entry("certificate", "bank.test", "", true, "has expired\n\u001b[31m"),
+                entry("docker", "", "", true, "is broken"));
 
         assertThat(judge().problems()).hasSize(3).allSatisfy(problem -> {
             assertThat(problem.object()).isEqualTo("backend web1-b");
@@ -319,10 +370,10 @@ final class ProblemMonitorTest {
             report(
                     join("t" + i, TENANT, "192.168.1.10"),
                     IntStream.range(0, 100)
-                            .mapToObj(n -> new Entry("docker", "", "", true, n + "x".repeat(5_000)))
+                            .mapToObj(n -> entry("docker", "", "", true, n + "x".repeat(5_000)))
                             .toArray(Entry[]::new));
         }
-        report(join("a", Claims.UNLIMITED, "192.168.1.10"), new Entry("docker", "", "", true, "is broken"));
+        report(join("a", Claims.UNLIMITED, "192.168.1.10"), entry("docker", "", "", true, "is broken"));
 
         assertThat(members.stream()
                         .mapToInt(member -> reported.of(member).chars())
@@ -331,7 +382,7 @@ final class ProblemMonitorTest {
         assertThat(sentences())
                 .hasSize(ProblemMonitor.MAX_OF_TENANT + 2)
                 .first()
-                .isEqualTo("A container on web1 is not served: is broken");
+                .isEqualTo("A file in apps.d on web1 is broken: is broken");
     }
 
     @Test
@@ -345,8 +396,8 @@ final class ProblemMonitorTest {
         judge();
         System.out.println("FIGURE judging 5,000 applications: " + (System.nanoTime() - start) / 1_000 + " µs");
 
-        applications.forEach(
-                one -> causes.put(one.name() + ' ' + one.endpoints().get(0).address(), "is dead"));
+        applications.forEach(one ->
+                causes.put(one.name() + ' ' + one.endpoints().get(0).address(), RoutingProblem.PORT_CLOSED.of("port")));
 
         assertThat(sentences())
                 .hasSize(ProblemMonitor.MAX_PROBLEMS + 1)
@@ -364,9 +415,9 @@ final class ProblemMonitorTest {
                 tenant,
                 new MemberProblems(
                         List.of(
-                                new Entry("application", "blog", "1", true, words),
-                                new Entry("application", "blog", "", true, words),
-                                new Entry("docker", words, "", true, words)),
+                                entry("application", "blog", "1", true, words),
+                                entry("application", "blog", "", true, words),
+                                entry("docker", words, "", true, words)),
                         Map.of(1, words),
                         false));
 
@@ -384,9 +435,59 @@ final class ProblemMonitorTest {
         members.clear();
         join("b", TENANT, "192.168.1.10");
         applications.replaceAll(one -> new ApplicationStatus(one.name(), "http", one.routes(), List.of(), now));
-        assertThat(sentences()).singleElement().asString().contains("its machine web1 is away");
+        assertThat(causeCodes()).containsExactly("machine-away");
 
         applications.clear();
         assertThat(sentences()).singleElement().asString().startsWith("blog is down");
+    }
+
+    @Test
+    void aStoppedContainerIsShownOnlyAsTheCauseOfAnOutage() {
+        report(join("a", Claims.UNLIMITED, "192.168.1.10"), ReportedProblems.toEntry(STOPPED.of("shop")));
+        offer("shop", "a", 1, Map.of());
+        assertThat(sentences()).isEmpty();
+
+        applications.replaceAll(shop -> new ApplicationStatus("shop", "http", shop.routes(), List.of(), null));
+        assertThat(sentences())
+                .containsExactly("shop is down: The container of shop on web1 is stopped. Hint: Start it.");
+    }
+
+    @Test
+    void aTenantCannotSupplyTheCauseOfAnOutageOfTheOperator() {
+        report(join("b", TENANT, "192.168.1.10"), ReportedProblems.toEntry(STOPPED.of("shop")));
+        applications.add(new ApplicationStatus("shop", "http", TestRoutes.of(":80 shop/"), List.of(), null));
+
+        assertThat(causeCodes()).containsExactly("no-endpoint");
+    }
+
+    @Test
+    void aBackendCannotForgeAHeadlineAndMayUseAnUnknownCode() {
+        report(
+                join("a", Claims.UNLIMITED, "192.168.1.10"),
+                ReportedProblems.toEntry(CoreProblem.CERTIFICATE_EXPIRED.about("bank.test", now)),
+                new Entry("from-the-future", "docker", "", "", false, Map.of("machine", "web2")));
+
+        assertThat(judge().problems()).hasSize(2).allSatisfy(problem -> {
+            assertThat(problem.summary()).isEqualTo("web1 reports a problem");
+            assertThat(problem.state()).isEmpty();
+        });
+    }
+
+    @Test
+    void theInternalNameOfABackendIsReplacedByThatOfItsMachine() {
+        members.add(new MemberStatus(
+                "a",
+                "vps-backend-471e-4b138b3e",
+                "vps-backend-471e",
+                Role.BACKEND,
+                "127.0.0.1:10000",
+                MemberStatus.Condition.SUSPECTED,
+                false,
+                Claims.UNLIMITED));
+        listed.add(TestProblems.of(Subject.application("git"), "vps-backend-471e-4b138b3e"));
+
+        assertThat(sentences())
+                .hasSize(2)
+                .allSatisfy(text -> assertThat(text).contains("vps").doesNotContain("471e"));
     }
 }

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Adds what the proxy does not know to its explanations: misspelt hosts, problems of applications, and DNS. Thread-safe. */
 final class ExplainAdvice {
@@ -59,8 +60,7 @@ final class ExplainAdvice {
                                 || (!explained.isServed() && mentions(problem, application.get()))
                         : mentions(problem, request.host()) || mentions(problem, Integer.toString(request.port())))
                 .limit(MAX_PROBLEMS)
-                .forEach(
-                        problem -> advice.add("Known problem of " + problem.object() + ": " + problem.message() + "."));
+                .forEach(problem -> advice.add("Known problem: " + problem.sentence()));
         if (hasNoAddress(request.host())) {
             advice.add(request.host()
                     + " has no address in DNS, so most clients do not find it. Add a record that leads to the load"
@@ -69,14 +69,12 @@ final class ExplainAdvice {
         return advice;
     }
 
-    /** Whether one of the words is the name. */
+    /** Returns whether the name occurs in the subject or in an argument, which may be a list or a route. */
     private static boolean mentions(Problem problem, String name) {
-        for (String word : (problem.subject().name() + " " + problem.message()).split("[^A-Za-z0-9._*-]+")) {
-            if (word.equalsIgnoreCase(name) || word.equalsIgnoreCase(name + ".")) {
-                return true;
-            }
-        }
-        return false;
+        return Stream.concat(Stream.of(problem.subject().name()), problem.arguments().values().stream())
+                        .flatMap(value -> Stream.of(value.split("[^A-Za-z0-9._*-]+")))
+                        .anyMatch(name::equalsIgnoreCase)
+                || problem.causes().stream().anyMatch(cause -> mentions(cause, name));
     }
 
     private static Optional<String> similar(String host, List<ApplicationStatus> applications) {

@@ -1,6 +1,8 @@
 package io.scrimplb.app.routing.backend;
 
+import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.cluster.RefusalReports;
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Version;
@@ -53,13 +55,13 @@ final class BackendStatus implements MembershipEvents {
 
     @Override
     public void problemFound(String message) {
-        fromCluster.report(new Problem("cluster", message));
+        fromCluster.report(CoreProblem.CLUSTER_TROUBLE.of(message));
     }
 
     /** Adds a reason why no load balancer is found. */
     @Override
     public void notFound(String message) {
-        searching.report(new Problem("cluster", message));
+        searching.report(CoreProblem.CLUSTER_NOT_FOUND.of(message));
     }
 
     @Override
@@ -89,7 +91,8 @@ final class BackendStatus implements MembershipEvents {
                 List.of(),
                 List.of(),
                 problems(others).stream()
-                        .map(one -> one.on(view.self().name()))
+                        .map(problem -> problem.withMachine(
+                                ClusterIdentity.displayName(view.self().name())))
                         .sorted(Problem.ORDER)
                         .toList());
     }

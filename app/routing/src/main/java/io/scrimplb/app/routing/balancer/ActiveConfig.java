@@ -13,6 +13,7 @@ import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.config.UnreadableDefinitions;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.ConfigurationRules;
@@ -32,7 +33,6 @@ import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Role;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -231,7 +231,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         SharedConfigReader.Result read = read(next);
         List<Problem> problems = new ArrayList<>();
         for (ConfigProblem problem : read.problems()) {
-            problems.add(new Problem("shared configuration", problem + "; that part has no effect", Instant.now()));
+            problems.add(CoreProblem.SHARED_CONFIGURATION_INVALID.of(problem));
         }
         SharedConfig before = documents.config();
         boolean hadProblems = !documents.problems().isEmpty();

@@ -26,6 +26,7 @@ import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.peers.HybridClock;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.process.ProblemCode;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.jvm.MemoryPlan;
 import io.scrimplb.app.core.process.state.ClusterMark;
@@ -563,6 +564,11 @@ public final class BalancerCore {
     /** As {@link #starting}, for {@link Feature#release} and {@link Feature#close}. */
     public FeatureOrder stopping() {
         return stopping;
+    }
+
+    /** Makes the codes of a module known, so that problems which other members report can be rendered. */
+    public void addCatalogue(ProblemCode.Catalogue catalogue) {
+        status.addCatalogue(catalogue);
     }
 
     private List<SpecProblem> applySpec(ProxySpec spec) {

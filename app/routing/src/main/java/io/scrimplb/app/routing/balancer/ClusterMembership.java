@@ -7,7 +7,6 @@ import io.scrimplb.app.core.cluster.ClusterSetup;
 import io.scrimplb.app.core.cluster.CredentialRenewal;
 import io.scrimplb.app.core.cluster.KnownSeeds;
 import io.scrimplb.app.core.cluster.MovingMembership;
-import io.scrimplb.app.core.config.ClusterConfig;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
@@ -16,7 +15,7 @@ import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.status.ClusterMetrics;
 import io.scrimplb.app.routing.status.SeedStatus;
 import io.scrimplb.membership.DrainProgress;
@@ -136,29 +135,16 @@ public final class ClusterMembership implements Feature {
         if (place != null
                 && !loaded.config().cluster().secured()
                 && !(place.bind().isLoopbackAddress() && address().getAddress().isLoopbackAddress())) {
-            found.add(new Problem(
-                            new Subject(
-                                    "cluster-secret", loaded.config().cluster().name()),
-                            ClusterConfig.OPEN_WARNING + ", and restart them")
-                    .error()
-                    .called("open", "Anybody can join the cluster"));
+            found.add(
+                    RoutingProblem.CLUSTER_OPEN.about(loaded.config().cluster().name()));
         }
         published()
                 .flatMap(SeedPublisher.Status::lastError)
-                .ifPresent(error -> found.add(new Problem(
-                                "seeds",
-                                error
-                                        + "; new members may not find this load balancer: correct provider-config, or let it write there")
-                        .warning()
-                        .called("unpublished", "")));
+                .ifPresent(error -> found.add(RoutingProblem.SEED_NOT_PUBLISHED.of(error)));
         // After a start, it takes a moment to find the others.
         if (System.nanoTime() - createdNanos > FINDING_OTHERS.toNanos() || wasWithOthers) {
             for (String name : roster.lost()) {
-                found.add(new Problem(
-                                new Subject("load balancer", name),
-                                "it has left the cluster without saying goodbye: start it again, or mend the network; if it is gone for good, send DELETE to /api/v1/load-balancers/"
-                                        + name.replaceFirst(".* \\((.*)\\)", "$1"))
-                        .called(Problem.AWAY, "The load balancer " + name + " is gone"));
+                found.add(RoutingProblem.BALANCER_GONE.about(name, name.replaceFirst(".* \\((.*)\\)", "$" + "1")));
             }
         }
         return found;

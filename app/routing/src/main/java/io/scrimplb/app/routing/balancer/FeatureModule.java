@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.balancer;
 
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.config.ConfigSection;
+import io.scrimplb.app.core.process.ProblemCode;
 import io.scrimplb.app.routing.backend.BackendCore;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
@@ -12,7 +13,7 @@ import picocli.CommandLine.Model.CommandSpec;
  *
  * <p>A module has no state. Every process creates all modules, so a module must load no further class before it is needed.
  */
-public interface FeatureModule {
+public interface FeatureModule extends ProblemCode.Catalogue {
     /** Its sections of the configuration file. */
     default List<ConfigSection> sections() {
         return List.of();

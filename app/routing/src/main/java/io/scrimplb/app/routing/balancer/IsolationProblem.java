@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.balancer;
 
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -11,8 +12,6 @@ import java.util.function.Supplier;
 final class IsolationProblem {
     /** Load balancers that start together are alone for some seconds. */
     static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
-
-    private static final String OBJECT = "seeds";
 
     private final Supplier<Optional<String>> why;
     private final Clock clock;
@@ -37,7 +36,6 @@ final class IsolationProblem {
         if (now.isBefore(began.plus(GRACE_PERIOD))) {
             return Optional.empty();
         }
-        return Optional.of(new Problem(
-                OBJECT, "this load balancer is alone and knows no announced application: " + reason.get(), began));
+        return Optional.of(RoutingProblem.BALANCER_ISOLATED.of(reason.get()).withSince(began));
     }
 }

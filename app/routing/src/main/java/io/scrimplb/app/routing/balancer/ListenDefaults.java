@@ -1,6 +1,8 @@
 package io.scrimplb.app.routing.balancer;
 
 import io.scrimplb.app.core.config.TlsConfig;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -9,6 +11,7 @@ import java.net.ServerSocket;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,9 +25,9 @@ import org.slf4j.LoggerFactory;
  *     certificates it redirects to https
  * @param httpsPort the same for TLS if there are certificates
  * @param open false if no port is opened for clients
- * @param obstacles why these are not the standard ports, and what helps; empty if they are, or were chosen
+ * @param problem why these are not the standard ports, and what helps; empty if they are, or were chosen
  */
-public record ListenDefaults(InetAddress address, int port, int httpsPort, boolean open, String obstacles) {
+public record ListenDefaults(InetAddress address, int port, int httpsPort, boolean open, Optional<Problem> problem) {
     private static final Logger log = LoggerFactory.getLogger(ListenDefaults.class);
 
     private static final int HTTP_PORT = 80;
@@ -38,7 +41,7 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
 
     /** With ports that somebody has chosen. */
     public ListenDefaults(InetAddress address, int port, int httpsPort, boolean open) {
-        this(address, port, httpsPort, open, "");
+        this(address, port, httpsPort, open, Optional.empty());
     }
 
     /** For {@code scrimp orchestrator}. The ports only tell which applications would share one. */
@@ -64,12 +67,10 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
         if (obstacles.isEmpty()) {
             return new ListenDefaults(everywhere, http, https);
         }
-        String why = String.join(", ", obstacles) + ": the default listen port is " + (tls.on() ? https : http)
-                + (tls.on() && usesHttp ? ", and " + http + " redirects to it" : "")
-                + ". To use the standard ports, free those that are in use, allow those that are not permitted (run as root, or 'sysctl net.ipv4.ip_unprivileged_port_start=80'), and start again";
-        log.warn("{}", why);
-        return new ListenDefaults(
-                everywhere, http, https, true, why + "; to keep another port, give the applications a listen-port");
+        String port = (tls.on() ? https : http) + (tls.on() && usesHttp ? " (" + http + " redirects to it)" : "");
+        Problem problem = RoutingProblem.STANDARD_PORTS_UNAVAILABLE.of(port, String.join(" and ", obstacles));
+        log.warn("{}", problem.sentence());
+        return new ListenDefaults(everywhere, http, https, true, Optional.of(problem));
     }
 
     private static int port(InetAddress address, int usual, int instead, boolean wanted, List<String> obstacles) {

@@ -5,6 +5,7 @@ import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.ProblemCode;
 import io.scrimplb.app.core.process.Version;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.control.ControlLoop;
@@ -76,9 +77,13 @@ public final class LoadBalancerStatus implements Feature {
         context.addListener(reported);
         context.addCheck(problems::check);
         context.addProblems(() -> EndpointProblems.surplus(proxy));
-        context.addProblems(() -> listen.obstacles().isEmpty() || !usesDefaultPort()
+        context.addProblems(() -> listen.problem().isEmpty() || !usesDefaultPort()
                 ? List.of()
-                : List.of(new Problem("standard ports", listen.obstacles())));
+                : List.of(listen.problem().get()));
+    }
+
+    void addCatalogue(ProblemCode.Catalogue catalogue) {
+        reported.addCatalogue(catalogue);
     }
 
     private boolean usesDefaultPort() {

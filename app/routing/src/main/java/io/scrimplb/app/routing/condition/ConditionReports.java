@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.condition;
 
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.DrainRequest;
@@ -152,10 +153,7 @@ public final class ConditionReports {
     public synchronized Optional<Problem> problem() {
         return draining().isEmpty()
                 ? Optional.empty()
-                : Optional.of(new Problem(
-                        "drain",
-                        "out of service: " + names() + "; 'scrimp drain --undo' puts them back into service",
-                        drainedSince));
+                : Optional.of(RoutingProblem.APPLICATIONS_DRAINED.of(names()).withSince(drainedSince));
     }
 
     /** The backend is about to leave the cluster. */

@@ -1,9 +1,11 @@
 package io.scrimplb.app.routing.control;
 
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.LogLimiter;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.proxy.spec.SpecProblem;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -34,12 +36,12 @@ final class ProblemTracker {
 
     /** Adds a problem of the cluster. The membership has logged it. */
     void fromCluster(String message, Instant now) {
-        fromCluster.report(new Problem("cluster", message, now));
+        fromCluster.report(CoreProblem.CLUSTER_TROUBLE.of(message).withSince(now));
     }
 
     /** The same for a seed at which the cluster is not found. */
     void notFound(String message, Instant now) {
-        notFound.report(new Problem("cluster", message, now));
+        notFound.report(CoreProblem.CLUSTER_NOT_FOUND.of(message).withSince(now));
     }
 
     /** Another load balancer has joined, which ends the problems with seeds. */
@@ -50,9 +52,25 @@ final class ProblemTracker {
     /** Replaces the problems of the proxy: what it left out of its last spec. */
     void fromProxy(List<SpecProblem> problems, Instant now) {
         fromProxy = problems.stream()
-                .map(problem ->
-                        new Problem(new Subject(problem.kind().label(), problem.name()), problem.message(), now))
+                .map(problem -> toProblem(problem).withSince(now))
                 .toList();
+    }
+
+    private static Problem toProblem(SpecProblem problem) {
+        String name = problem.name();
+        boolean affectsClients =
+                problem.kind() == SpecProblem.Kind.LISTENER || problem.kind() == SpecProblem.Kind.CERTIFICATE;
+        return switch (problem.reason()) {
+            case PORT_IN_USE -> RoutingProblem.PORT_IN_USE.about(name, problem.message());
+            case PORT_NOT_PERMITTED -> RoutingProblem.PORT_NOT_PERMITTED.about(name, problem.message());
+            case PORT_NOT_BOUND -> RoutingProblem.PORT_NOT_BOUND.about(name, problem.message());
+            case HTTP3_UNAVAILABLE -> RoutingProblem.HTTP3_UNAVAILABLE.about(name, problem.message());
+            case INVALID ->
+                RoutingProblem.PROXY_SETTING_REJECTED
+                        .of(problem.object(), problem.message())
+                        .withSubject(new Subject(problem.kind().label(), name))
+                        .withSeverity(affectsClients ? Problem.Severity.ERROR : Problem.Severity.WARNING);
+        };
     }
 
     /** Returns all present problems, and logs which are new or gone. */
@@ -62,7 +80,7 @@ final class ProblemTracker {
                 Stream.concat(fromRegistry.stream(), fromProxy.stream()).toList());
         for (Problem problem : change.begun()) {
             if (limiter.take(now)) {
-                log.warn("{}: {}", problem.subject(), problem.message());
+                log.warn("{}: {}", problem.subject(), problem.details());
             }
         }
         for (Problem problem : change.ended()) {

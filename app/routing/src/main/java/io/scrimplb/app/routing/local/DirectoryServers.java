@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.local;
 import io.netty.channel.Channel;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.local.server.LocalServer;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -19,9 +20,8 @@ public interface DirectoryServers {
         }
 
         @Override
-        public Optional<String> checkPaths() {
-            return Optional.of(
-                    "serves a directory, but this program was built without the module files: use the standard build");
+        public Optional<Problem> checkPaths() {
+            return Optional.of(RoutingProblem.DIRECTORIES_UNSUPPORTED.of(directory.dir()));
         }
 
         @Override

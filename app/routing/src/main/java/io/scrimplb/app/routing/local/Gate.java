@@ -4,6 +4,7 @@ import io.netty.channel.Channel;
 import io.scrimplb.app.core.process.LogLimiter;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -141,12 +142,9 @@ final class Gate {
             var unused = connection.closeFuture().addListener(closed -> giveBack(application));
             return true;
         }
-        Problem full = new Problem(
-                "files and sockets",
-                "have most of the " + maxConnections
-                        + " connections that fit, so further ones are refused; give this process a larger heap");
+        Problem full = RoutingProblem.LOCAL_CONNECTION_LIMIT.of(maxConnections);
         if (problem().isEmpty()) {
-            log.warn("{} {}", full.object(), full.message());
+            log.warn("{}", full.sentence());
         }
         overflow.report(full);
         return false;

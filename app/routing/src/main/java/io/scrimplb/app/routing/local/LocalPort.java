@@ -11,6 +11,7 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
 import io.scrimplb.app.routing.local.server.LocalServer;
 import io.scrimplb.proxy.transport.EventLoops;
@@ -126,12 +127,11 @@ final class LocalPort {
     }
 
     private void cannotAccept(Throwable cause) {
-        ofPaths.set(
-                "cannot accept connections (" + cause.getMessage() + "): raise the limit of open files (ulimit -n)");
+        ofPaths.set(RoutingProblem.CONNECTIONS_NOT_ACCEPTED.of(String.valueOf(cause.getMessage())));
     }
 
     private void check() {
-        Optional<String> fault = server.checkPaths();
+        Optional<Problem> fault = server.checkPaths();
         fault.ifPresentOrElse(ofPaths::set, ofPaths::clear);
         // What is missing during a hold must not count against the application until the next check.
         failing = !held.getAsBoolean() && (fault.isPresent() || server.isFailing());

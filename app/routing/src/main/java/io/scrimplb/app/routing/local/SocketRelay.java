@@ -7,6 +7,7 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
 import io.scrimplb.app.routing.local.server.LocalServer;
 import io.scrimplb.app.routing.local.server.UnixSockets;
@@ -52,8 +53,8 @@ final class SocketRelay implements LocalServer {
                 return;
             }
             stopped = !UnixSockets.isBusy(e);
-            problem.set("does not answer at unix:" + socket.path() + " (" + IoErrorText.text(e) + "): "
-                    + (stopped ? "start it" : "give it more workers, or a longer backlog"));
+            RoutingProblem code = stopped ? RoutingProblem.SOCKET_CLOSED : RoutingProblem.SOCKET_BUSY;
+            problem.set(code.of(socket.path(), IoErrorText.text(e)));
             LingeringClose.reset(client);
             return;
         }
@@ -104,8 +105,8 @@ final class SocketRelay implements LocalServer {
     }
 
     @Override
-    public Optional<String> checkPaths() {
-        Optional<String> fault = UnixSockets.check(socket.path(), socket.allowed());
+    public Optional<Problem> checkPaths() {
+        Optional<Problem> fault = UnixSockets.check(socket.path(), socket.allowed());
         stopped |= fault.isPresent();
         return fault;
     }

@@ -1,7 +1,8 @@
 package io.scrimplb.app.routing.problems;
 
+import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.problems.EndpointFindings.Judged;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
@@ -49,6 +50,23 @@ final class ApplicationProblems {
     private List<ApplicationStatus> last = List.of();
     private @Nullable Map<String, String> lastMachines;
 
+    /** For the applications without an endpoint in this round, the reasons that have been found so far. */
+    private final Map<String, List<Problem>> explanations = new HashMap<>();
+
+    /**
+     * Offers a problem of a container or a definition as the reason why an application has no endpoint. Call it before
+     * {@link #of}.
+     *
+     * @param machine the machine that has the problem
+     * @return whether the problem will be shown as a cause, and therefore needs no entry of its own
+     */
+    boolean explain(String application, String machine, Problem problem) {
+        Lost known = lost.get(application);
+        String last = known == null ? lastMachine(application) : known.machine();
+        List<Problem> causes = explanations.computeIfAbsent(application, name -> new ArrayList<>());
+        return (last.isEmpty() || last.equals(machine)) && causes.size() < MAX_NAMED && causes.add(problem);
+    }
+
     /**
      * The problems of one application.
      *
@@ -68,21 +86,18 @@ final class ApplicationProblems {
         if (quiet) {
             return List.of();
         }
-        Subject subject = Subject.application(name);
+
         List<Problem> found = new ArrayList<>(listed);
         endpoints.stream()
-                .flatMap(one -> one.notes().stream()
-                        .map(note -> new Problem(subject, one.endpoint().label() + " " + note)
-                                .reportedBy(one.endpoint().member())))
+                .flatMap(judged -> judged.notes().stream())
                 .limit(MAX_NAMED)
                 .forEach(found::add);
         List<Judged> failing = endpoints.stream()
                 .filter(one -> !one.cause().isEmpty())
                 .limit(MAX_NAMED)
                 .toList();
-        Optional<Problem> refusal = listed.stream()
-                .filter(one -> one.severity() == Problem.Severity.ERROR)
-                .findFirst();
+        Optional<Problem> refusal = listed.stream().filter(Problem::isError).findFirst();
+        List<Problem> explained = explanations.getOrDefault(name, List.of());
         boolean served = endpoints.stream().anyMatch(ApplicationProblems::works);
         if (application.routes().isEmpty()
                 || (!served
@@ -90,22 +105,27 @@ final class ApplicationProblems {
                         && refusal.isPresent()
                         && endpoints.stream().noneMatch(one -> EndpointFindings.isOutOfService(one.endpoint())))) {
             lost.remove(name);
-            refusal.ifPresent(why -> found.set(found.indexOf(why), why.called(Problem.DOWN, name + " is not served")));
+            refusal.ifPresent(why -> found.set(
+                    found.indexOf(why),
+                    RoutingProblem.APPLICATION_NOT_SERVED
+                            .about(name)
+                            .withCause(why)
+                            .withSince(why.since())));
+            found.addAll(explained);
         } else if (served) {
             for (Judged one : failing) {
                 String label = one.endpoint().label();
-                found.add(new Problem(subject, label + " " + one.cause())
-                        .warning()
-                        .called(Problem.DEGRADED + " " + label, name + " works without " + label)
-                        .blaming(one.endpoint().address())
-                        .reportedBy(one.endpoint().member()));
+                found.add(RoutingProblem.APPLICATION_DEGRADED
+                        .about(name, label)
+                        .withCause(one.cause().orElseThrow())
+                        .withKey(label)
+                        .withEndpoint(one.endpoint().address())
+                        .withReporter(one.endpoint().member()));
             }
         } else if (!failing.isEmpty()) {
             found.add(down(
                     name,
-                    failing.stream()
-                            .map(one -> one.endpoint().label() + " " + one.cause())
-                            .collect(Collectors.joining(". "))));
+                    failing.stream().flatMap(judged -> judged.cause().stream()).toList()));
         } else if (endpoints.isEmpty()) {
             Lost before = lost.get(name);
             String machine = before == null ? lastMachine(name) : before.machine();
@@ -118,18 +138,14 @@ final class ApplicationProblems {
                                     && before.invited()
                                     && !machines.present().contains(machine)));
             lost.put(name, missed);
-            found.add(down(name, withoutEndpoint(missed, machines)));
+            found.add(down(name, explained.isEmpty() ? List.of(withoutEndpoint(name, missed, machines)) : explained));
         } else {
             endpoints.stream()
                     .map(Judged::endpoint)
                     .filter(EndpointFindings::isOutOfService)
                     .findFirst()
-                    .ifPresent(
-                            one -> found.add(
-                                    down(
-                                            name,
-                                            one.label()
-                                                    + " was taken out of service, and no other endpoint is left: put it back into service (in the console, or with 'scrimp drain --undo'), or close the application for maintenance")));
+                    .ifPresent(one -> found.add(
+                            down(name, List.of(RoutingProblem.LAST_ENDPOINT_DRAINED.about(name, one.label())))));
         }
         versions(application, found);
         return found;
@@ -141,27 +157,25 @@ final class ApplicationProblems {
                 && !one.endpoint().facts().containsKey(EndpointFact.WAITING);
     }
 
-    private static Problem down(String name, String why) {
-        return new Problem(Subject.application(name), why).called(Problem.DOWN, name + " is down");
+    private static Problem down(String name, List<Problem> causes) {
+        return RoutingProblem.APPLICATION_DOWN.about(name).withCauses(causes);
     }
 
-    private static String withoutEndpoint(Lost lost, Machines machines) {
+    private static Problem withoutEndpoint(String name, Lost lost, Machines machines) {
         String machine = lost.machine();
+        String host = ClusterIdentity.displayName(machine);
         if (lost.invited() && !machines.absent().contains(machine)) {
-            return "its machine " + machine
-                    + " was revoked: offer it on another machine; otherwise this ends within ten minutes";
+            return RoutingProblem.MACHINE_REVOKED.about(name, host);
         }
         if (machine.isEmpty()) {
-            return "it has no endpoint: unless another problem says why, start its container or its backend, or renew its lease";
+            return RoutingProblem.NO_ENDPOINT.about(name);
         }
-        return machines.present().contains(machine)
-                ? machine + " has no endpoint for it: start its container if it has one, unless another problem of "
-                        + machine + " says why; if that machine no longer has it, this ends within ten minutes"
-                : "its machine " + machine
-                        + " is away: check that it runs, and start Scrimp there; if it is gone for good, "
-                        + (machines.absent().contains(machine)
-                                ? "run 'scrimp revoke " + machine + "'"
-                                : "this ends after a day");
+        if (machines.present().contains(machine)) {
+            return RoutingProblem.NO_ENDPOINT_ON_MACHINE.about(name, host);
+        }
+        return machines.absent().contains(machine)
+                ? RoutingProblem.INVITED_MACHINE_AWAY.about(name, host, machine)
+                : RoutingProblem.MACHINE_AWAY.about(name, host);
     }
 
     private static void versions(ApplicationStatus application, List<Problem> to) {
@@ -171,18 +185,10 @@ final class ApplicationProblems {
             if (standsIn
                     || (version.role() == RolloutPlan.Role.ROLLED_BACK
                             && !application.rollout().plan().isBlocked())) {
-                to.add(new Problem(
-                                Subject.application(name),
-                                version.sentence()
-                                        + (standsIn
-                                                ? ": start the other version again, or promote this one"
-                                                : ": stop it, or promote it if it is good after all"))
-                        .warning()
-                        .called(
-                                Problem.VERSION + " " + version.version(),
-                                standsIn
-                                        ? name + " runs on a version that should wait"
-                                        : "Version " + version.version() + " of " + name + " was rolled back"));
+                Problem problem = standsIn
+                        ? RoutingProblem.VERSION_STANDING_IN.about(name, version.sentence())
+                        : RoutingProblem.VERSION_ROLLED_BACK.about(name, version.version(), version.sentence());
+                to.add(problem.withKey(version.version().toString()));
             }
         }
     }
@@ -207,6 +213,7 @@ final class ApplicationProblems {
      * @param forgotten gets the tenant and the problem of each application that has lost its machine, and is not among these any more
      */
     void finish(List<ApplicationStatus> all, Machines machines, Instant now, BiConsumer<String, Problem> forgotten) {
+        explanations.clear();
         last = all;
         lastMachines = null;
         if (lost.isEmpty()) {
@@ -222,7 +229,7 @@ final class ApplicationProblems {
                     || now.isAfter(one.forgottenAt().plus(MISSED_FOR))) {
                 lost.remove(name);
             } else {
-                forgotten.accept(one.tenant(), down(name, withoutEndpoint(one, machines)));
+                forgotten.accept(one.tenant(), down(name, List.of(withoutEndpoint(name, one, machines))));
             }
         });
     }

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.problems;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.EndpointStatus;
@@ -12,6 +13,7 @@ import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -20,7 +22,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** Why endpoints do not work, from all that knows something, at one moment. Not thread-safe. */
 final class EndpointFindings {
@@ -28,8 +29,8 @@ final class EndpointFindings {
     private static final Pattern PATH = Pattern.compile("(unix:)?/[\\w./-]{0,100}");
 
     private final ReportedProblems reported;
-    private final Map<String, String> ofProxy;
-    private final BiFunction<ApplicationStatus, EndpointStatus, Optional<String>> ofWatch;
+    private final Map<String, Problem> ofProxy;
+    private final BiFunction<ApplicationStatus, EndpointStatus, Optional<Problem>> ofWatch;
     private final Map<String, Instant> before;
     private final Map<String, Instant> silentSince = new HashMap<>();
     private final Map<String, MemberStatus> members = new HashMap<>();
@@ -42,10 +43,10 @@ final class EndpointFindings {
     /**
      * An endpoint with what is known against it.
      *
-     * @param cause continues a sentence that begins with its label; empty if it works, or is stopped on purpose
+     * @param cause why it does not work; empty if it works, or is stopped on purpose
      * @param notes what its member says about the application, unless that is the cause
      */
-    record Judged(EndpointStatus endpoint, String cause, List<String> notes) {}
+    record Judged(EndpointStatus endpoint, Optional<Problem> cause, List<Problem> notes) {}
 
     /**
      * @param ofProxy as {@link EndpointProblems#causes}
@@ -56,8 +57,8 @@ final class EndpointFindings {
             List<MemberStatus> all,
             List<ApplicationStatus> applications,
             ReportedProblems reported,
-            Map<String, String> ofProxy,
-            BiFunction<ApplicationStatus, EndpointStatus, Optional<String>> ofWatch,
+            Map<String, Problem> ofProxy,
+            BiFunction<ApplicationStatus, EndpointStatus, Optional<Problem>> ofWatch,
             Map<String, Instant> before) {
         this.before = before;
         this.applications = applications;
@@ -68,30 +69,9 @@ final class EndpointFindings {
     }
 
     Judged judge(ApplicationStatus status, EndpointStatus endpoint) {
-        Judged found = find(status, endpoint);
-        return status.isUdp()
-                ? new Judged(found.endpoint(), EndpointProblems.ofUdp(found.cause()), found.notes())
-                : found;
-    }
-
-    private Judged find(ApplicationStatus status, EndpointStatus endpoint) {
         String application = status.name();
         MemberStatus member = members.get(endpoint.member());
         MemberProblems report = member == null ? MemberProblems.NONE : reported.of(member);
-        String silent = "";
-        List<String> notes = List.of();
-        for (MemberProblems.Entry entry : report.problems()) {
-            if (entry.kind().equals(Subject.APPLICATION) && entry.name().equals(UpstreamSpec.localName(application))) {
-                placed.add(Map.entry(endpoint.member(), entry));
-                if (entry.endpoint().isEmpty()) {
-                    notes = Stream.concat(notes.stream(), Stream.of(ReportedProblems.quoted(member, entry.message())))
-                            .toList();
-                } else if (entry.endpoint()
-                        .equals(endpoint.name().isEmpty() ? Integer.toString(port(endpoint)) : endpoint.name())) {
-                    silent = ReportedProblems.quoted(member, entry.message());
-                }
-            }
-        }
         String target = report.targets().isEmpty() || !endpoint.name().isEmpty()
                 ? null
                 : report.targets().get(port(endpoint));
@@ -100,8 +80,24 @@ final class EndpointFindings {
                                 && !PATH.matcher(target).matches())
                 ? endpoint
                 : endpoint.serving(target);
+        Problem silent = null;
+        List<Problem> notes = List.of();
+        for (MemberProblems.Entry entry : report.problems()) {
+            if (member != null
+                    && entry.kind().equals(Subject.APPLICATION)
+                    && entry.name().equals(UpstreamSpec.localName(application))) {
+                placed.add(Map.entry(endpoint.member(), entry));
+                if (entry.endpoint().isEmpty()) {
+                    notes = new ArrayList<>(notes);
+                    notes.add(reported.ofEndpoint(member, entry, application, named.label()));
+                } else if (entry.endpoint()
+                        .equals(endpoint.name().isEmpty() ? Integer.toString(port(endpoint)) : endpoint.name())) {
+                    silent = reported.ofEndpoint(member, entry, application, named.label());
+                }
+            }
+        }
         if (isOutOfService(endpoint) || endpoint.isHeld() || endpoint.facts().containsKey(EndpointFact.WAITING)) {
-            return new Judged(named, "", notes);
+            return new Judged(named, Optional.empty(), notes);
         }
         boolean unfit = endpoint.facts().containsKey(EndpointFact.EJECTED)
                 || endpoint.facts().containsKey(EndpointFact.UNHEALTHY);
@@ -110,28 +106,37 @@ final class EndpointFindings {
                 && member != null
                 && member.condition() == MemberStatus.Condition.AWAY
                 && EndpointLabels.isInternal(endpoint.address())) {
-            silent = "cannot be reached, because the backend with its tunnel is gone: start Scrimp there";
+            silent = RoutingProblem.ENDPOINT_TUNNEL_GONE.about(application, named.label());
         }
         // The member knows best. But behind a NAT it would not help to listen on the other address.
-        if (member != null && EndpointProblems.isElsewhere(silent)) {
+        if (member != null && silent != null && silent.is(RoutingProblem.WRONG_LISTEN_ADDRESS)) {
             silent = reported.nat(member).orElse(silent);
         }
-        if (!silent.isEmpty()) {
-            return new Judged(unfit ? named : silent(application, named), silent, notes);
+        if (silent != null) {
+            return failing(unfit ? named : silent(application, named), silent, notes);
         }
         if (unfit && !notes.isEmpty()) {
-            return new Judged(named, notes.get(0), notes.subList(1, notes.size()));
+            return failing(named, notes.get(0), notes.subList(1, notes.size()));
         }
-        String cause = ofProxy.isEmpty() ? "" : ofProxy.getOrDefault(application + ' ' + endpoint.address(), "");
-        if (cause.isEmpty()) {
+        Problem cause = ofProxy.isEmpty() ? null : ofProxy.get(application + ' ' + endpoint.address());
+        if (cause == null) {
             cause = unfit
-                    ? "is not ready: run 'scrimp status' on its machine"
-                    : ofWatch.apply(status, endpoint).orElse("");
+                    ? RoutingProblem.ENDPOINT_NOT_READY.about(application, named.label())
+                    : ofWatch.apply(status, endpoint).orElse(null);
         }
-        if (member != null && cause.startsWith(EndpointProblems.UNREACHABLE)) {
+        if (cause == null) {
+            return new Judged(named, Optional.empty(), notes);
+        }
+        if (member != null && EndpointProblems.isUnreachable(cause)) {
             cause = reported.nat(member).orElse(cause);
         }
-        return new Judged(unfit || cause.isEmpty() ? named : silent(application, named), cause, notes);
+        return failing(unfit ? named : silent(application, named), cause, notes);
+    }
+
+    private static Judged failing(EndpointStatus endpoint, Problem cause, List<Problem> notes) {
+        Problem located =
+                cause.withArgument(EndpointProblems.ENDPOINT, endpoint.label()).withEndpoint(endpoint.address());
+        return new Judged(endpoint, Optional.of(located), notes);
     }
 
     private EndpointStatus silent(String application, EndpointStatus endpoint) {
@@ -180,21 +185,12 @@ final class EndpointFindings {
                         .anyMatch(one -> one.member().equals(member.handle()));
         // Two machines may have the same mistake.
         return offered
-                ? problem.about(Subject.application(said.name()))
-                        .called(problem.condition() + ' ' + member.host(), problem.summary())
+                ? problem.withSubject(Subject.application(said.name())).withKey(problem.key() + ' ' + member.host())
                 : problem;
     }
 
     /** Whether a problem of this load balancer's own machine has come with its report too. */
     boolean isPlaced(MemberStatus self, Problem problem) {
-        return !placed.isEmpty()
-                && placed.contains(Map.entry(
-                        self.handle(),
-                        new MemberProblems.Entry(
-                                problem.subject().kind(),
-                                problem.subject().name(),
-                                "",
-                                problem.severity() == Problem.Severity.ERROR,
-                                problem.message())));
+        return !placed.isEmpty() && placed.contains(Map.entry(self.handle(), ReportedProblems.toEntry(problem)));
     }
 }

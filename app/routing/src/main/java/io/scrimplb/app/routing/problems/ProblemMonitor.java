@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.problems;
 
-import io.scrimplb.app.core.certificates.CertificateSource;
 import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.process.PortWatch;
@@ -8,6 +7,7 @@ import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.problems.EndpointFindings.Judged;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointLabels;
@@ -60,7 +60,7 @@ public final class ProblemMonitor {
             List<MemberStatus> members,
             List<ApplicationStatus> applications,
             List<CertificateStatus> certificates,
-            Map<String, String> causes,
+            Map<String, Problem> causes,
             List<Problem> listed,
             SharedConfig shared,
             Set<String> absent) {}
@@ -110,7 +110,7 @@ public final class ProblemMonitor {
                 state.applications(),
                 reported,
                 state.causes(),
-                (application, endpoint) -> watch(endpoint, application.isUdp(), watched, tried),
+                (application, endpoint) -> watch(application, endpoint, watched, tried),
                 silentSince);
         Map<String, List<Judged>> endpoints = new HashMap<>();
         List<ApplicationStatus> judged = new ArrayList<>();
@@ -144,22 +144,20 @@ public final class ProblemMonitor {
                 byApplication
                         .computeIfAbsent(subject.name(), name -> new ArrayList<>())
                         .add(problem);
-            } else {
-                all.add(self.map(own -> findings.placeFile(own, subject, problem.on(machine)))
+            } else if (!isOnlyACause(problem, machine, endpoints)) {
+                all.add(self.map(own -> findings.placeFile(own, subject, problem))
                         .orElse(problem));
             }
         }
-        state.certificates()
-                .forEach(certificate -> ofCertificate(certificate, now).ifPresent(all::add));
+        state.certificates().forEach(certificate -> certificate.fault().ifPresent(all::add));
 
-        if (all.stream()
-                .anyMatch(one ->
-                        one.subject().kind().equals("certificate") && one.severity() == Problem.Severity.ERROR)) {
+        if (all.stream().anyMatch(one -> one.subject().kind().equals("certificate") && one.isError())) {
             // The headline is for the cause.
-            all.replaceAll(one -> one.state().equals(Problem.SELF_SIGNED) ? one.warning() : one);
+            all.replaceAll(
+                    one -> one.state().equals(Problem.SELF_SIGNED) ? one.withSeverity(Problem.Severity.WARNING) : one);
         }
         Quota quota = new Quota();
-        ofMembers(state, machine, findings, quota);
+        ofMembers(state, machine, findings, endpoints, quota);
         ofApplications(state, judged, endpoints, byApplication, now, quota);
         all.addAll(quota.problems());
         all.removeIf(problem -> isWanted(problem, state.shared(), now));
@@ -168,8 +166,11 @@ public final class ProblemMonitor {
         Map<String, String> names = all.isEmpty()
                 ? Map.of()
                 : state.members().stream()
-                        .collect(Collectors.toMap(MemberStatus::handle, ReportedProblems::name, (one, same) -> one));
-        all.replaceAll(problem -> problem.on(machine).saying(withNames(readable.apply(problem.message()), names)));
+                        .collect(Collectors.toMap(
+                                MemberStatus::handle, ReportedProblems::displayName, (one, same) -> one));
+        // A handle changes with each restart and means nothing to people, so the name of the machine is shown instead.
+        all.replaceAll(problem ->
+                problem.on(machine).withArguments(value -> names.getOrDefault(value, readable.apply(value))));
         problems.set(all);
         List<Problem> sorted = problems.get().stream().sorted(Problem.ORDER).toList();
         return new Result(judged, sorted);
@@ -180,7 +181,7 @@ public final class ProblemMonitor {
         return members.stream()
                 .filter(member -> !ReportedProblems.isTenant(member))
                 .filter(member -> reported.of(member).engineOutage())
-                .map(ReportedProblems::name)
+                .map(ReportedProblems::displayName)
                 .findFirst();
     }
 
@@ -190,20 +191,27 @@ public final class ProblemMonitor {
      */
     private static Problem blamingEngine(Problem problem, String machine) {
         return problem.state().equals(Problem.CLOSED)
-                ? problem.saying("if it is a container on " + machine
-                        + ", it returns as soon as the container engine there answers, so solve that problem first and do not remove it. Otherwise: "
-                        + problem.message())
+                ? problem.withCause(RoutingProblem.CONTAINER_MAY_RETURN.about(
+                        problem.subject().name(), machine))
                 : problem;
     }
 
-    /** The registry begins a message with the handle of a member, which is another one after each restart. */
-    private static String withNames(String message, Map<String, String> names) {
-        int blank = Math.max(0, message.indexOf(' '));
-        String name = names.get(message.substring(0, blank));
-        return name == null ? message : name + message.substring(blank);
+    /**
+     * Returns whether a problem of one of the operator's machines needs no entry of its own, because it is shown as the reason
+     * why an application has no endpoint. A stopped container matters only as such a reason.
+     */
+    private boolean isOnlyACause(Problem problem, String machine, Map<String, List<Judged>> endpoints) {
+        String application = problem.argument(Problem.APPLICATION);
+        List<Judged> offered = endpoints.get(application);
+        return (offered != null
+                        && offered.isEmpty()
+                        && problem.isError()
+                        && applications.explain(application, machine, problem))
+                || (!application.isEmpty() && problem.state().equals(Problem.DOWN));
     }
 
-    private Optional<String> watch(EndpointStatus endpoint, boolean udp, Set<Watched> watched, Set<Watched> tried) {
+    private Optional<Problem> watch(
+            ApplicationStatus application, EndpointStatus endpoint, Set<Watched> watched, Set<Watched> tried) {
         String address = endpoint.address();
         boolean ofMember = !endpoint.machine().isEmpty();
         if (!endpoint.facts().isEmpty()
@@ -212,14 +220,19 @@ public final class ProblemMonitor {
                 || (ofMember && (address.startsWith("127.") || address.startsWith("[0:")))) {
             return Optional.empty();
         }
-        Watched port = new Watched(address, udp);
+        Watched port = new Watched(address, application.isUdp());
         (ofMember ? tried : watched).add(port);
         return Optional.ofNullable((ofMember ? ways : unattended).silent().get(port))
-                .map(silence ->
-                        EndpointProblems.cause(silence, port.place().addresses().get(0), false));
+                .map(silence -> EndpointProblems.cause(
+                        application.name(),
+                        address,
+                        silence,
+                        port.place().addresses().get(0),
+                        false));
     }
 
-    private static void ofMembers(State state, String ownMachine, EndpointFindings findings, Quota to) {
+    private void ofMembers(
+            State state, String ownMachine, EndpointFindings findings, Map<String, List<Judged>> endpoints, Quota to) {
         for (MemberStatus member : state.members()) {
             Claims claims = member.claims();
             String tenant = claims == null ? "" : claims.tenant();
@@ -228,31 +241,35 @@ public final class ProblemMonitor {
                 String name = ReportedProblems.name(member);
                 to.add(
                         tenant,
-                        new Problem(
-                                        new Subject(backend ? "backend" : "load balancer", name),
-                                        "check that the machine at " + member.address() + " runs, and its network")
-                                .called(Problem.AWAY, name + " does not answer"));
+                        backend
+                                ? RoutingProblem.BACKEND_NOT_RESPONDING.about(
+                                        name, ReportedProblems.displayName(member), member.address())
+                                : RoutingProblem.BALANCER_NOT_RESPONDING.about(name, member.address()));
             }
             if (backend) {
                 boolean here = tenant.isEmpty() && member.host().equals(ownMachine);
                 findings.rest(member).stream()
                         .filter(entry -> !here || !isAmong(entry, state.listed()))
-                        .forEach(entry -> to.add(
-                                tenant,
-                                findings.placeFile(
-                                        member,
-                                        new Subject(entry.kind(), entry.name()),
-                                        ReportedProblems.ofMachine(member, entry))));
+                        .map(entry -> reported.toProblem(member, entry))
+                        .forEach(problem -> {
+                            // A tenant's text must not become the explanation for an application of the operator.
+                            if (!isOnlyACause(
+                                    problem, member.host(), ReportedProblems.isTenant(member) ? Map.of() : endpoints)) {
+                                to.add(
+                                        tenant,
+                                        findings.placeFile(
+                                                member,
+                                                problem.subject(),
+                                                ReportedProblems.ofMachine(member, problem)));
+                            }
+                        });
             }
         }
     }
 
     /** Whether this load balancer has found the same problem as a backend on its machine. */
     private static boolean isAmong(MemberProblems.Entry entry, List<Problem> own) {
-        Subject subject = new Subject(entry.kind(), entry.name());
-        return own.stream()
-                .anyMatch(problem ->
-                        problem.subject().equals(subject) && problem.message().equals(entry.message()));
+        return own.stream().map(ReportedProblems::toEntry).anyMatch(entry::equals);
     }
 
     private void ofApplications(
@@ -298,25 +315,6 @@ public final class ProblemMonitor {
         return present;
     }
 
-    /** A self-signed certificate is a problem of its listener. */
-    private static Optional<Problem> ofCertificate(CertificateStatus certificate, Instant now) {
-        Instant end = certificate.notAfter();
-        Instant begin = certificate.notBefore();
-        boolean valid = end != null && begin != null && now.isBefore(end) && !now.isBefore(begin);
-        boolean ends = certificate.dateProblem().isPresent() && begin != null && !now.isBefore(begin);
-        String state = end == null ? "is missing" : ends ? (valid ? "expires soon" : "has expired") : "needs attention";
-        String cure = certificate.origin() == CertificateSource.FILE
-                ? ": put a valid certificate into that file, which is read again by itself"
-                : "";
-        return certificate
-                .fault()
-                .map(problem -> new Problem(new Subject("certificate", certificate.name()), problem + cure)
-                        .as(valid ? Problem.Severity.WARNING : Problem.Severity.ERROR)
-                        .called(
-                                ends ? Problem.EXPIRY : "unusable",
-                                "The certificate " + certificate.name() + " " + state));
-    }
-
     /** Whether it follows from maintenance that an operator has announced. */
     private static boolean isWanted(Problem problem, SharedConfig shared, Instant now) {
         String name = problem.subject().name();
@@ -350,11 +348,7 @@ public final class ProblemMonitor {
                     .limit(MAX_PROBLEMS)
                     .collect(Collectors.toCollection(ArrayList::new));
             if (seen > kept.size()) {
-                kept.add(new Problem(
-                                new Subject("list", "of problems"),
-                                seen - kept.size() + " more are left out, and appear when others are solved")
-                        .warning()
-                        .called(Problem.FULL, "There are too many problems to list"));
+                kept.add(RoutingProblem.TOO_MANY_PROBLEMS.about("of problems", seen - kept.size()));
             }
             return kept;
         }

@@ -1,8 +1,12 @@
 package io.scrimplb.app.routing.problems;
 
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.ProblemCode;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Claims;
@@ -15,10 +19,13 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -40,11 +47,63 @@ public final class ReportedProblems implements MembershipEvents {
      * @param nat the cause for endpoints that cannot be reached; empty if the addresses show no NAT
      * @param usesDefaultPort whether it has an application without {@code listen-port}
      */
-    private record Known(String tenant, Optional<String> nat, boolean usesDefaultPort) {}
+    private record Known(String tenant, Optional<Problem> nat, boolean usesDefaultPort) {}
 
     // By the id of the member.
     private final Map<String, Known> members = new ConcurrentHashMap<>();
     private final Map<String, MemberProblems> reports = new ConcurrentHashMap<>();
+
+    private final List<ProblemCode.Catalogue> catalogues = new CopyOnWriteArrayList<>();
+
+    /** The codes that have been looked up, by id. Unknown ids are not kept, because members choose them. */
+    private final Map<String, ProblemCode> codes = new ConcurrentHashMap<>();
+
+    public void addCatalogue(ProblemCode.Catalogue catalogue) {
+        catalogues.add(catalogue);
+    }
+
+    /** Returns a problem in the form in which a member reports it. Its causes are not included. */
+    public static MemberProblems.Entry toEntry(Problem problem) {
+        return new MemberProblems.Entry(
+                problem.code().id(),
+                problem.subject().kind(),
+                problem.subject().name(),
+                problem.endpoint(),
+                problem.isError(),
+                problem.arguments());
+    }
+
+    /** Returns the problem that a member has reported. Only its subject and its arguments are the member's own text. */
+    Problem toProblem(MemberStatus member, MemberProblems.Entry entry) {
+        ProblemCode code = codes.computeIfAbsent(entry.code(), this::find);
+        Problem problem = code == null
+                ? RoutingProblem.BACKEND_REPORT_UNKNOWN.of(entry.code())
+                : code.of(code.definition().parameters().stream()
+                        .map(parameter -> entry.arguments().getOrDefault(parameter, "?"))
+                        .toArray());
+        return problem.withSubject(new Subject(entry.kind(), entry.name()))
+                .withArgument(Problem.NAME, entry.name())
+                .withMachine(displayName(member))
+                .withSeverity(entry.error() ? Problem.Severity.ERROR : Problem.Severity.WARNING)
+                .withReporter(member.handle());
+    }
+
+    private @Nullable ProblemCode find(String id) {
+        List<ProblemCode.Catalogue> unread = new ArrayList<>(catalogues);
+        List<ProblemCode> candidates = new ArrayList<>(List.of(RoutingProblem.values()));
+        candidates.addAll(List.of(CoreProblem.values()));
+        while (true) {
+            for (ProblemCode code : candidates) {
+                if (code.id().equals(id)) {
+                    return code;
+                }
+            }
+            if (unread.isEmpty()) {
+                return null;
+            }
+            candidates = unread.remove(0).problemCodes();
+        }
+    }
 
     @Override
     public void viewChanged(ClusterView view) {
@@ -63,7 +122,7 @@ public final class ReportedProblems implements MembershipEvents {
                         announcement.applications().stream().anyMatch(one -> one.listenPort() == null)));
     }
 
-    private static Optional<String> nat(Member member, Announcement announcement, MemberFacts facts) {
+    private static Optional<Problem> nat(Member member, Announcement announcement, MemberFacts facts) {
         InetAddress own = member.address().getAddress();
         return facts.address()
                 .filter(seen -> announcement.tunnel() == TunnelMode.OFF
@@ -73,10 +132,8 @@ public final class ReportedProblems implements MembershipEvents {
                         && !seen.equals(own)
                         && !seen.isLoopbackAddress()
                         && seen.getAddress().length == own.getAddress().length)
-                .map(seen -> EndpointProblems.UNREACHABLE
-                        + ", and its machine seems to be behind a NAT, because it has the address "
-                        + own.getHostAddress() + " and connects from " + seen.getHostAddress()
-                        + ": set tunnel to auto there, or forward the port and set advertise-address");
+                .map(seen -> RoutingProblem.ENDPOINT_BEHIND_NAT.of(
+                        member.name(), own.getHostAddress(), seen.getHostAddress()));
     }
 
     @Override
@@ -117,7 +174,7 @@ public final class ReportedProblems implements MembershipEvents {
         return member.claims() == null ? MemberProblems.NONE : reports.getOrDefault(member.id(), MemberProblems.NONE);
     }
 
-    Optional<String> nat(MemberStatus member) {
+    Optional<Problem> nat(MemberStatus member) {
         return Optional.ofNullable(members.get(member.id())).flatMap(Known::nat);
     }
 
@@ -127,9 +184,32 @@ public final class ReportedProblems implements MembershipEvents {
         return claims != null && claims.isOperator() ? member.host() : member.handle();
     }
 
-    /** What a member says about an application. A tenant's text must not pass for the load balancer's own advice. */
-    static String quoted(@Nullable MemberStatus member, String text) {
-        return isTenant(member) ? "is reported by a tenant, in its own words: \"" + withoutMarkup(text) + '"' : text;
+    /** Returns the name under which people know the machine of a member. */
+    static String displayName(MemberStatus member) {
+        return ClusterIdentity.displayName(name(member));
+    }
+
+    /**
+     * Returns an entry as a problem of one of the member's endpoints. A tenant's text is quoted, so that it cannot pass for
+     * the load balancer's own advice.
+     */
+    Problem ofEndpoint(MemberStatus member, MemberProblems.Entry entry, String application, String label) {
+        Problem problem = toProblem(member, entry).withArgument(EndpointProblems.ENDPOINT, label);
+        if (isTenant(member)) {
+            String report = withoutMarkup(problem.details());
+            return RoutingProblem.ENDPOINT_REPORTED_BY_TENANT
+                    .about(application, label, report)
+                    .withReporter(member.handle());
+        }
+        // Only the load balancer decides which condition an application is in.
+        return problem.state().isEmpty()
+                ? problem
+                : RoutingProblem.BACKEND_REPORTS_PROBLEM
+                        .of(problem.object())
+                        .withSubject(problem.subject())
+                        .withMachine(displayName(member))
+                        .withCause(problem)
+                        .withReporter(member.handle());
     }
 
     static boolean isTenant(@Nullable MemberStatus member) {
@@ -145,21 +225,23 @@ public final class ReportedProblems implements MembershipEvents {
                 .replace("@", "(at)");
     }
 
-    /** An entry as a problem of the member's machine. */
-    static Problem ofMachine(MemberStatus member, MemberProblems.Entry entry) {
-        Claims claims = member.claims();
-        boolean trusted = claims != null && claims.isOperator();
-        String name = name(member);
-        Problem there = new Problem(new Subject(entry.kind(), entry.name()), entry.message())
-                .as(entry.error() ? Problem.Severity.ERROR : Problem.Severity.WARNING);
-        String summary = there.on(name).summary();
-        // Other summaries would be about something else, or in the member's own words.
-        boolean usual = trusted && summary.contains(name) && !entry.kind().equals(Subject.APPLICATION);
-        String message = usual ? entry.message() : there.object() + ": " + entry.message();
-        return new Problem(new Subject("backend", name), trusted ? message : withoutMarkup(message))
-                .as(trusted ? there.severity() : Problem.Severity.WARNING)
-                .called("", usual ? summary : (trusted ? "" : "The tenant's backend ") + name + " reports a problem")
-                .apart()
-                .reportedBy(member.handle());
+    /** Returns a {@linkplain #toProblem reported problem} as a problem of the member's machine. */
+    static Problem ofMachine(MemberStatus member, Problem reported) {
+        Problem problem;
+        if (isTenant(member)) {
+            problem = RoutingProblem.TENANT_REPORTS_PROBLEM.of(withoutMarkup(reported.sentence()));
+        } else if (reported.state().isEmpty() && reported.code().definition().isAboutMachine()) {
+            problem = reported;
+        } else {
+            // Its own summary would be a claim about something other than that machine.
+            problem = RoutingProblem.BACKEND_REPORTS_PROBLEM
+                    .of(reported.object())
+                    .withSeverity(reported.severity())
+                    .withCause(reported);
+        }
+        return problem.withSubject(new Subject("backend", name(member)))
+                .withMachine(displayName(member))
+                .withOwnAlert()
+                .withReporter(member.handle());
     }
 }

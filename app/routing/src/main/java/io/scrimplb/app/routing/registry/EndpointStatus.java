@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import java.time.Instant;
@@ -91,7 +92,8 @@ public record EndpointStatus(
 
     /** What people read in place of its address; see {@link EndpointLabels#of}. */
     public String label() {
-        return EndpointLabels.of(machine(), address, origin.target().isEmpty() ? name : origin.target());
+        return EndpointLabels.of(
+                ClusterIdentity.displayName(machine()), address, origin.target().isEmpty() ? name : origin.target());
     }
 
     /** The same with the directory or socket that is served at its port. */

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.status;
 
 import io.scrimplb.app.core.certificates.CertificateStatus;
+import io.scrimplb.app.core.process.Problem;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -14,13 +15,13 @@ public record CertificateEntry(
         @Nullable Instant notBefore,
         @Nullable Instant notAfter,
         Optional<String> problem) {
-    public static CertificateEntry of(CertificateStatus certificate, Optional<String> problem) {
+    public static CertificateEntry of(CertificateStatus certificate, Optional<Problem> problem) {
         return new CertificateEntry(
                 certificate.name(),
                 certificate.origin().label(),
                 certificate.hosts(),
                 certificate.notBefore(),
                 certificate.notAfter(),
-                problem);
+                problem.map(Problem::details));
     }
 }

@@ -3,30 +3,47 @@ package io.scrimplb.app.routing.status;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.ProblemCode;
+import io.scrimplb.app.core.process.Subject;
 import java.time.Instant;
 import java.util.List;
 
 /**
  * A {@link Problem} as the API lists it.
  *
+ * @param message what is wrong, including the messages of the causes
+ * @param hint what to do, including the hints of the causes
  * @param condition see {@link Problem#state}
  * @param loadBalancers the load balancers that report it; empty in the status of a single process
  */
 public record ProblemEntry(
+        String code,
         String object,
+        Subject subject,
         Problem.Severity severity,
         String summary,
         String message,
+        String hint,
+        @JsonInclude(Include.NON_DEFAULT) List<Cause> causes,
         Instant since,
         @JsonInclude(Include.NON_DEFAULT) String condition,
         @JsonInclude(Include.NON_DEFAULT) String endpoint,
         @JsonInclude(Include.NON_DEFAULT) List<String> loadBalancers) {
+    /** A problem that leads to the listed one. */
+    public record Cause(String code, String message, String hint) {}
+
     public static ProblemEntry of(Problem problem) {
         return new ProblemEntry(
+                problem.code().id(),
                 problem.object(),
+                problem.subject(),
                 problem.severity(),
                 problem.summary(),
                 problem.message(),
+                problem.hint(),
+                problem.causes().stream()
+                        .map(cause -> new Cause(cause.code().id(), cause.message(), cause.hint()))
+                        .toList(),
                 problem.since(),
                 problem.state(),
                 problem.endpoint(),
@@ -35,7 +52,8 @@ public record ProblemEntry(
 
     /** Returns this problem as several load balancers report it, with the time at which the first of them noticed it. */
     public ProblemEntry withReporters(List<String> names, Instant earliest) {
-        return new ProblemEntry(object, severity, summary, message, earliest, condition, endpoint, names);
+        return new ProblemEntry(
+                code, object, subject, severity, summary, message, hint, causes, earliest, condition, endpoint, names);
     }
 
     public boolean isError() {
@@ -43,6 +61,13 @@ public record ProblemEntry(
     }
 
     public String sentence() {
-        return Problem.sentence(summary, message);
+        return Problem.sentence(summary, message, hint);
+    }
+
+    /** Returns the problem with the texts that its process has rendered. */
+    public Problem toProblem() {
+        return new ProblemCode.Received(code, severity, subject.kind(), condition)
+                .about(subject.name(), summary, message, hint)
+                .withSince(since);
     }
 }

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.traffic;
 
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.proxy.telemetry.ErrorCause;
@@ -150,31 +150,28 @@ public final class HighErrorRate {
         String name = application.name();
         boolean others =
                 application.endpoints().stream().filter(EndpointStatus::serves).count() > 1;
-        String why = blamed.map(one -> "the errors come from " + one.label()
-                        + ", which passes its checks: look into its log" + (others ? ", or drain it" : ""))
+        RoutingProblem ofEndpoint =
+                others ? RoutingProblem.ERRORS_FROM_ENDPOINT : RoutingProblem.ERRORS_FROM_LAST_ENDPOINT;
+        Problem problem = blamed.map(
+                        endpoint -> ofEndpoint.about(name, endpoint.label()).withEndpoint(endpoint.address()))
                 .or(() -> causes.entrySet().stream()
                         // An application with a password has errors by clients all the time.
                         .filter(cause -> cause.getKey() != ErrorCause.MAINTENANCE
                                 && !cause.getKey().isByClient())
                         .max(Map.Entry.comparingByValue())
-                        .map(cause -> "the load balancer gives the cause "
-                                + cause.getKey().label() + ": "
-                                + cure(cause.getKey().label(), name)))
-                .orElse(
-                        "the application itself answers with errors: look into its log, and at what it uses, such as a database");
-        return Optional.of(new Problem(Subject.application(name), why)
-                .as(unwanted.share() < FAILING ? Problem.Severity.WARNING : Problem.Severity.ERROR)
-                .called(Problem.FAILING, "Requests to " + name + " fail")
-                .blaming(blamed.map(EndpointStatus::address).orElse("")));
+                        .map(cause -> codeOf(cause.getKey())
+                                .about(name, cause.getKey().label())))
+                .orElse(RoutingProblem.ERRORS_FROM_APPLICATION.about(name));
+        return Optional.of(
+                problem.withSeverity(unwanted.share() < FAILING ? Problem.Severity.WARNING : Problem.Severity.ERROR));
     }
 
-    private static String cure(String cause, String application) {
+    private static RoutingProblem codeOf(ErrorCause cause) {
         return switch (cause) {
-            case "upstream-reset", "bad-response" ->
-                "set the protocol that the application speaks, such as https, or look into its log";
-            case "upstream-timeout" -> "make the application faster, or raise timeouts.first-byte";
-            case "overloaded" -> "add an endpoint, or raise max-in-flight";
-            default -> "'scrimp status " + application + "' shows the last failures";
+            case UPSTREAM_RESET, BAD_RESPONSE -> RoutingProblem.RESPONSES_INVALID;
+            case UPSTREAM_TIMEOUT -> RoutingProblem.RESPONSES_TIMED_OUT;
+            case OVERLOADED -> RoutingProblem.APPLICATION_OVERLOADED;
+            default -> RoutingProblem.REQUESTS_NOT_FORWARDED;
         };
     }
 

@@ -2,7 +2,7 @@ package io.scrimplb.app.routing.tunnel;
 
 import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Role;
@@ -204,11 +204,9 @@ public final class ApplicationAddresses {
         Announced now = announced;
         return now.ports().stream()
                 .filter(this::isAdminPort)
-                .map(refused -> new Problem(
-                        new Subject("port", String.valueOf(refused)),
-                        "is this backend's admin address, to which no tunnel leads: correct the application's port, or"
-                                + " change admin-address",
-                        now.at()))
+                .map(refused -> RoutingProblem.TUNNEL_TO_ADMIN_PORT
+                        .about(String.valueOf(refused))
+                        .withSince(now.at()))
                 .toList();
     }
 }

@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.tunnel;
 
 import io.scrimplb.app.core.admin.AdminPorts;
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
@@ -124,12 +124,9 @@ public final class OutboundTunnels implements AutoCloseable {
         for (InetSocketAddress address : present.values()) {
             agent.outage(address)
                     .filter(outage -> outage.since().isBefore(late))
-                    .ifPresent(outage -> problems.add(new Problem(
-                            new Subject("tunnel to", AddressText.of(address)),
-                            "is down (" + outage.reason()
-                                    + "), so that load balancer cannot send requests through it: check that"
-                                    + " it is reached at this address, and that it is not of an older version",
-                            outage.since())));
+                    .ifPresent(outage -> problems.add(RoutingProblem.TUNNEL_TO_BALANCER_DOWN
+                            .about(AddressText.of(address), outage.reason())
+                            .withSince(outage.since())));
         }
         return problems;
     }

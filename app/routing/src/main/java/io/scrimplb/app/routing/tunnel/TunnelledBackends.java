@@ -3,8 +3,8 @@ package io.scrimplb.app.routing.tunnel;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.tunnel.PathChoice.Answer;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.ClusterView;
@@ -255,25 +255,19 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
         for (TunnelledBackend backend : backends.values()) {
             backend.atOwnListener().stream()
                     .limit(1)
-                    .forEach(one -> problems.add(new Problem(
-                            Subject.application(one.name()),
-                            "it and the load balancer cannot both have port " + one.applicationPort()
-                                    + "/udp of one machine; change one of the two")));
+                    .forEach(one ->
+                            problems.add(RoutingProblem.UDP_PORT_CONFLICT.about(one.name(), one.applicationPort())));
             Instant since = backend.downSince;
             if (since == null || backend.isDirect() || backend.isLeaving()) {
                 continue;
             }
-            Subject object = new Subject("tunnel of", backend.member.name().replaceAll("[^A-Za-z0-9._-]", "_"));
+            String name = backend.member.name().replaceAll("[^A-Za-z0-9._-]", "_");
             if (backend.address.isEmpty()) {
-                problems.add(new Problem(
-                        object,
-                        "is refused, so its applications are left out: a load balancer takes "
-                                + TunnelAddresses.MAX_BACKENDS + " tunnels, and " + TunnelAddresses.MAX_OF_ONE_TOKEN
-                                + " from join tokens that allow the same; set tunnel to off for backends in a private network, and restart this one",
-                        since));
+                problems.add(RoutingProblem.TUNNEL_LIMIT_REACHED
+                        .about(name, TunnelAddresses.MAX_BACKENDS, TunnelAddresses.MAX_OF_ONE_TOKEN)
+                        .withSince(since));
             } else if (since.plus(MISSING_AFTER).isBefore(now)) {
-                problems.add(new Problem(
-                        object, "is down, so its applications get no requests; scrimp status there says why", since));
+                problems.add(RoutingProblem.TUNNEL_FROM_BACKEND_DOWN.about(name).withSince(since));
             }
         }
         return problems;

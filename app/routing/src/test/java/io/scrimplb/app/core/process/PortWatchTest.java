@@ -4,6 +4,7 @@ import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
@@ -67,8 +68,8 @@ final class PortWatchTest {
         try (ServerSocketChannel server = listen(new InetSocketAddress("127.0.0.1", address.getPort()))) {
             look();
 
-            assertThat(EndpointProblems.cause(look(), address, true))
-                    .contains("listens only on 127.0.0.1: let it listen on 127.0.0.2");
+            assertThat(EndpointProblems.cause("blog", "port", look(), address, true))
+                    .isEqualTo(RoutingProblem.WRONG_LISTEN_ADDRESS.about("blog", "port", "127.0.0.2", "127.0.0.1"));
         }
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.status.AdminStatus;
@@ -59,16 +60,17 @@ final class ExplainAdviceTest {
 
     @Test
     void aRefusedDomainOrPortIsExplainedByTheProblemOfItsApplication() {
-        Problem domain = new Problem(Subject.application("shop"), "the domain shop.test is not allowed", Instant.EPOCH);
-        Problem port =
-                new Problem(Subject.application("shop"), "port 2222 is outside allowed-listen-ports", Instant.EPOCH);
+        Problem domain =
+                TestProblems.of(Subject.application("shop"), "the domain shop.test is not allowed", Instant.EPOCH);
+        Problem port = TestProblems.of(
+                Subject.application("shop"), "port 2222 is outside allowed-listen-ports", Instant.EPOCH);
         Problem other =
-                new Problem(Subject.application("wiki"), "the domain my.shop.test is not allowed", Instant.EPOCH);
+                TestProblems.of(Subject.application("wiki"), "the domain my.shop.test is not allowed", Instant.EPOCH);
 
         assertThat(advice("https://shop.test/", EXISTS, domain, port, other))
-                .containsExactly("Known problem of application shop: the domain shop.test is not allowed.");
+                .containsExactly("Known problem: shop needs attention: the domain shop.test is not allowed");
         assertThat(advice("http://any.test:2222/", EXISTS, domain, port, other))
-                .containsExactly("Known problem of application shop: port 2222 is outside allowed-listen-ports.");
+                .containsExactly("Known problem: shop needs attention: port 2222 is outside allowed-listen-ports");
     }
 
     @Test

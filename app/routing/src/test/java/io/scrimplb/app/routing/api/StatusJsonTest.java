@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.app.core.certificates.CertificateSource;
 import io.scrimplb.app.core.certificates.CertificateStatus;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
@@ -81,9 +81,9 @@ class StatusJsonTest {
                             List.of(),
                             null,
                             null,
-                            "does not resolve",
+                            TestProblems.of("certificate", "does not resolve"),
                             null)),
-            List.of(new Problem(Subject.application("x"), "y \"z\"\n", Instant.EPOCH)));
+            List.of(TestProblems.of(Subject.application("x"), "y \"z\"\n", Instant.EPOCH)));
 
     private static MemberStatus member(String id, MemberStatus.Condition condition, @Nullable Claims claims) {
         return new MemberStatus(id, "web-" + id, "web", Role.BACKEND, "10.0.0.2:9999", condition, false, claims);

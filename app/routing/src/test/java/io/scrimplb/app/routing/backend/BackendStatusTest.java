@@ -43,7 +43,7 @@ class BackendStatusTest {
         assertThat(status.adminStatus(seeing(SELF), List.of()).problems())
                 .extracting(Problem::object, Problem::message)
                 .containsExactly(
-                        tuple("cluster", "the seed 203.0.113.7:9999 belongs to a cluster with another secret"));
+                        tuple("cluster", "the seed 203.0.113.7:9999 belongs to a cluster with another secret."));
     }
 
     @Test
@@ -56,7 +56,7 @@ class BackendStatusTest {
         assertThat(problems(status)).hasSize(2);
 
         status.viewChanged(new ClusterView(SELF, List.of(SELF, member("lb", Role.LOAD_BALANCER)), Set.of()));
-        assertThat(problems(status)).containsExactly("cluster: application blog is left out");
+        assertThat(problems(status)).containsExactly("cluster: application blog is left out.");
     }
 
     @Test

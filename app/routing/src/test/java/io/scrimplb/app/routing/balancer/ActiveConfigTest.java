@@ -221,7 +221,7 @@ final class ActiveConfigTest {
 
         assertThat(config.problems())
                 .singleElement()
-                .extracting(Problem::message)
+                .extracting(Problem::sentence)
                 .asString()
                 .contains("applications/blog newer", "has no effect");
         assertThat(config.newProblems(faulty, with(faulty, "applications/shop", "{'balance':'random'}")))

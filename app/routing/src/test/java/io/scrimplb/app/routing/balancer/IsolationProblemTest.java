@@ -23,11 +23,11 @@ class IsolationProblemTest {
 
     @Test
     void itKeepsItsTimeWhenTheReasonChanges() {
-        assertThat(afterTheGracePeriod().orElseThrow().message()).endsWith("knows no announced application: no answer");
+        assertThat(afterTheGracePeriod().orElseThrow().message()).endsWith("knows no announced application: no answer.");
 
         why = Optional.of("a member answers");
         Problem later = isolation.check().orElseThrow();
-        assertThat(later.message()).endsWith("a member answers");
+        assertThat(later.message()).endsWith("a member answers.");
         assertThat(later.since()).isEqualTo(START);
     }
 

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.MemberChange;
 import io.scrimplb.app.routing.registry.Registry;
@@ -355,11 +356,15 @@ class ControlLoopTest {
                     applied.add(spec);
                     return freed.getCount() == 0
                             ? List.of()
-                            : List.of(new SpecProblem(SpecProblem.Kind.LISTENER, "8080", "port 8080 is taken", true));
+                            : List.of(new SpecProblem(
+                                    SpecProblem.Kind.LISTENER,
+                                    "8080",
+                                    "port 8080 is taken",
+                                    SpecProblem.Reason.PORT_IN_USE));
                 },
                 Duration.ZERO,
                 Duration.ofMillis(50));
-        assertThat(loop.status().problems()).extracting(Problem::message).containsExactly("port 8080 is taken");
+        assertThat(loop.status().problems()).extracting(Problem::code).containsExactly(RoutingProblem.PORT_IN_USE);
         assertThat(loop.status().listeners()).extracting(ListenerStatus::bound).containsExactly(false);
         await().until(() -> applied.size() >= 3);
         freed.countDown();

@@ -3,8 +3,8 @@ package io.scrimplb.app.routing.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.LogLimiter;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
 import java.time.Duration;
@@ -41,7 +41,7 @@ class LogLimiterTest {
     void changesOfProblemsAreBoundedToo() {
         ProblemTracker tracker = new ProblemTracker(log);
         for (int i = 0; i < 100; i++) {
-            tracker.settle(List.of(new Problem(Subject.application("a"), "refused " + i, START)), START);
+            tracker.settle(List.of(TestProblems.of(Subject.application("a"), "refused " + i, START)), START);
         }
         assertThat(log.lines).hasSize(LogLimiter.LINES);
         tracker.settle(List.of(), START.plus(LogLimiter.WINDOW));

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.traffic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.traffic.HighErrorRate.Rates;
@@ -37,7 +38,7 @@ final class HighErrorRateTest {
 
         assertThat(judge(4, Map.of()))
                 .get()
-                .matches(one -> one.endpoint().equals("b:80") && one.message().endsWith("or drain it"));
+                .matches(one -> one.endpoint().equals("b:80") && one.is(RoutingProblem.ERRORS_FROM_ENDPOINT));
     }
 
     @Test
@@ -63,7 +64,7 @@ final class HighErrorRateTest {
 
         assertThat(judge(5, Map.of(ErrorCause.UNAUTHORIZED, 5.0)))
                 .get()
-                .matches(one -> one.endpoint().isEmpty() && one.message().startsWith("the application itself"));
+                .matches(one -> one.endpoint().isEmpty() && one.is(RoutingProblem.ERRORS_FROM_APPLICATION));
         assertThat(judge(5, Map.of(ErrorCause.CONNECT_FAILED, 5.0))
                         .orElseThrow()
                         .message())

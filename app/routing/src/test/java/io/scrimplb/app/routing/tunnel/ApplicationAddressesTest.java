@@ -109,10 +109,10 @@ final class ApplicationAddressesTest {
 
         assertThat(addresses.offers(ADMIN)).isFalse();
         assertThat(addresses.problems())
-                .extracting(problem -> problem.object() + " " + problem.message())
+                .extracting(problem -> problem.object() + " " + problem.code().id() + ": " + problem.details())
                 .singleElement()
                 .asString()
-                .startsWith("port 9495 is this backend's admin address");
+                .startsWith("port 9495 tunnel-to-admin-port");
     }
 
     @Test

@@ -41,7 +41,7 @@ final class OutboundTunnelsTest {
 
     private static List<String> problems(OutboundTunnels tunnels, Instant now) {
         return tunnels.problems(now).stream()
-                .map(problem -> problem.object() + " " + problem.message())
+                .map(problem -> problem.object() + " " + problem.code().id() + ": " + problem.details())
                 .toList();
     }
 
@@ -60,7 +60,7 @@ final class OutboundTunnelsTest {
             await().untilAsserted(() -> assertThat(problems(tunnels, later))
                     .singleElement()
                     .asString()
-                    .startsWith("tunnel to 127.0.0.1:" + port.getLocalPort() + " is down (it "));
+                    .startsWith("tunnel to 127.0.0.1:" + port.getLocalPort() + " tunnel-to-balancer-down: The tunnel is down (it "));
             assertThat(problems(tunnels, before.plusSeconds(4))).isEmpty();
             assertThat(tunnels.count()).isZero();
 

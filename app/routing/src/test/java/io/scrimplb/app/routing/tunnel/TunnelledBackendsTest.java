@@ -89,7 +89,7 @@ final class TunnelledBackendsTest {
     private List<String> problemsLater() {
         tunnels.tick();
         return tunnels.problems(Instant.now().plusSeconds(60)).stream()
-                .map(problem -> problem.object() + " " + problem.message())
+                .map(problem -> problem.object() + " " + problem.code().id() + ": " + problem.details())
                 .toList();
     }
 
@@ -125,7 +125,7 @@ final class TunnelledBackendsTest {
         Instant before = Instant.now();
         tunnels.announced(join("pi"), shop(TunnelMode.ON), BEHIND_NAT);
 
-        assertThat(problemsLater()).singleElement().asString().startsWith("tunnel of pi is down");
+        assertThat(problemsLater()).singleElement().asString().startsWith("tunnel of pi tunnel-from-backend-down");
         assertThat(tunnels.problems(before.plusSeconds(4))).isEmpty();
 
         tunnels.viewChanged(new ClusterView(SELF, List.of(SELF), Set.of()));
@@ -142,7 +142,7 @@ final class TunnelledBackendsTest {
         members.add(local);
         tunnels.viewChanged(new ClusterView(SELF, members, Set.of()));
         tunnels.announced(local, vpn, new MemberFacts(SHOP, IpLiteral.parse("127.0.0.1")));
-        assertThat(problemsLater()).anyMatch(line -> line.contains("cannot both have port 8500/udp"));
+        assertThat(problemsLater()).anyMatch(line -> line.contains("cannot both use port 8500/udp"));
     }
 
     @Test
@@ -161,7 +161,7 @@ final class TunnelledBackendsTest {
 
         assertThat(last().announcement().applications()).isEmpty();
         assertThat(problemsLater())
-                .filteredOn(line -> line.contains("is refused"))
+                .filteredOn(line -> line.contains("tunnel-limit-reached"))
                 .singleElement()
                 .asString()
                 .startsWith("tunnel of pi50 ");

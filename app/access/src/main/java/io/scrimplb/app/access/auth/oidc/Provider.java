@@ -1,5 +1,7 @@
 package io.scrimplb.app.access.auth.oidc;
 
+import io.scrimplb.app.access.catalogue.AccessProblem;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.LoginConfig;
@@ -182,9 +184,9 @@ public final class Provider implements AutoCloseable {
         String reason = failure instanceof IOException
                 ? String.valueOf(failure.getMessage())
                 : "its answer cannot be used (" + failure.getClass().getSimpleName() + ")";
-        String text = "nobody can log in at " + config.issuer() + ": " + MessageExcerpt.ofText(reason);
+        String text = MessageExcerpt.ofText(reason);
         if (!text.equals(before) && !closed) {
-            log.warn("login {}: {}", login, text);
+            log.warn("login {}: nobody can log in at {}: {}", login, config.issuer(), text);
         }
         return text;
     }
@@ -199,10 +201,11 @@ public final class Provider implements AutoCloseable {
     }
 
     /** A failed login counts until another one succeeds, or for some minutes. */
-    public List<String> problems() {
+    public List<Problem> problems() {
         return Stream.of(outage, isOver(faultTime, Problems.RECENT) ? "" : fault)
                 .filter(text -> !text.isEmpty())
                 .limit(1)
+                .map(error -> AccessProblem.LOGIN_PROVIDER_FAILED.of(config.issuer(), error))
                 .toList();
     }
 

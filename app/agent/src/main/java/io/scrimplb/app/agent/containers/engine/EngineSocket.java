@@ -34,8 +34,7 @@ public final class EngineSocket {
                     return DockerSchema.parseSocket(value);
                 }
             } catch (BadValueException bad) {
-                throw new IOException(
-                        variable + " " + bad.reason() + "; correct it, or set docker.socket in the configuration", bad);
+                throw new IOException(variable + " " + bad.reason(), bad);
             }
         }
         List<Path> usual = usual(environment);
@@ -44,10 +43,8 @@ public final class EngineSocket {
                 .findFirst()
                 .or(() -> usual.stream().filter(Files::exists).findFirst())
                 .map(UnixDomainSocketAddress::of)
-                .orElseThrow(
-                        () -> new IOException(
-                                "found no socket of Docker or Podman that this user can see, such as " + usual.get(0)
-                                        + "; start the engine (for Podman: systemctl enable --now podman.socket), mount its socket, or set DOCKER_HOST"));
+                .orElseThrow(() -> new IOException(
+                        "found no socket of Docker or Podman that this user can see, such as " + usual.get(0)));
     }
 
     /** Of root, then of this user, then of Docker Desktop. */

@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.process.state;
 
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Worker;
@@ -175,11 +176,12 @@ public final class SavedState {
             problems.set(List.of());
             return Optional.empty();
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
-            String why = path() + " cannot be written: " + (e instanceof IOException io ? IoErrorText.text(io) : e);
+            String error = e instanceof IOException io ? IoErrorText.text(io) : e.toString();
+            String why = path() + " cannot be written: " + error;
             if (problems().isEmpty()) {
                 log.warn("{}; {}", why, consequence);
             }
-            problems.set("state-dir", List.of(why + "; " + consequence));
+            problems.set(List.of(CoreProblem.STATE_NOT_SAVED.of(path(), error, consequence)));
             return Optional.of(why);
         }
     }

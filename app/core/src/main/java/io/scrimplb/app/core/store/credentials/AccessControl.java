@@ -11,7 +11,7 @@ import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.store.credentials.CredentialTable.Change;
 import io.scrimplb.app.core.store.credentials.IssuedCredential.Kind;
 import io.scrimplb.membership.AddressText;
@@ -89,7 +89,7 @@ public final class AccessControl implements Feature, ApiTokens {
     @Override
     public void open(FeatureContext context) {
         identity.credentials().ifPresent(own -> own.revocations(table::isRevoked));
-        context.addProblems(() -> isRevoked() ? List.of(new Problem("credential", REVOKED)) : List.of());
+        context.addProblems(() -> isRevoked() ? List.of(CoreProblem.CREDENTIAL_REVOKED.of()) : List.of());
     }
 
     private boolean isRevoked() {

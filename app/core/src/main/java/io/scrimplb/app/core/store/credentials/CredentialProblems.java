@@ -4,9 +4,9 @@ import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.cluster.Enrollment;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.membership.TrustPort;
 import java.time.Clock;
 import java.time.Duration;
@@ -67,22 +67,16 @@ public final class CredentialProblems implements Feature {
 
     /** Its subject is the credential, which it has proved. Its name is only what it says. */
     private static Problem lockedOut(TrustPort.LockedOut machine) {
-        String invite = "run 'scrimp invite' on a load balancer, and there the command that it prints";
-        return new Problem(
-                        subject(machine.credential().id()),
-                        machine.expired()
-                                .map(end -> "its join-token has expired at " + end
-                                        + ": give it a new one from 'scrimp token create', or " + invite)
-                                .orElse("it was revoked, and still tries: stop Scrimp there; if it should return, "
-                                        + invite))
-                .as(machine.expired().isPresent() ? Problem.Severity.ERROR : Problem.Severity.WARNING)
-                .called(
-                        "refused " + machine.address(),
-                        Enrollment.printable(machine.name()) + " at " + machine.address() + " cannot join");
+        String id = shortId(machine.credential().id());
+        String host = Enrollment.printable(machine.name());
+        return machine.expired()
+                .map(end -> CoreProblem.JOIN_TOKEN_EXPIRED.about(id, host, machine.address(), end))
+                .orElse(CoreProblem.REVOKED_MACHINE_CONNECTING.about(id, host, machine.address()))
+                .withKey(String.valueOf(machine.address()));
     }
 
-    private static Subject subject(String credential) {
-        return new Subject("credential", credential.substring(0, CredentialDirectory.SHORT_ID));
+    private static String shortId(String credential) {
+        return credential.substring(0, CredentialDirectory.SHORT_ID);
     }
 
     /** Machines with a join token come and go. */
@@ -91,12 +85,9 @@ public final class CredentialProblems implements Feature {
                 .filter(one -> one.present().isEmpty()
                         && one.role().equals(IssuedCredential.BACKEND)
                         && one.joinedBy().equals("invitation"))
-                .map(one -> new Problem(
-                                new Subject("backend", one.name()),
-                                "it is not in the cluster: check that the machine runs, and start its backend; if it is gone for good, run 'scrimp revoke "
-                                        + one.name() + "'",
-                                now)
-                        .called(Problem.AWAY, one.name() + " is gone"))
+                .map(member -> CoreProblem.BACKEND_GONE
+                        .about(member.name(), ClusterIdentity.displayName(member.name()))
+                        .withSince(now))
                 .toList();
     }
 
@@ -110,14 +101,9 @@ public final class CredentialProblems implements Feature {
             }
             Duration life = Duration.between(token.created(), end);
             if (life.compareTo(ClusterIdentity.NEAR_END) > 0 && now.isAfter(end.minus(life.dividedBy(NEAR_PART)))) {
-                Subject subject = subject(token.id());
-                found.add(new Problem(
-                                subject,
-                                "it ends at " + end
-                                        + ": give whoever uses it a new one from 'scrimp token create', and run 'scrimp revoke "
-                                        + subject.name() + "'",
-                                now)
-                        .called(Problem.EXPIRY, "The token " + token.name() + " expires soon"));
+                found.add(CoreProblem.API_TOKEN_EXPIRING
+                        .about(shortId(token.id()), token.name(), end)
+                        .withSince(now));
             }
         }
         return found;

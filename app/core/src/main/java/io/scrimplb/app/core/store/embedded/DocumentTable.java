@@ -1,6 +1,8 @@
 package io.scrimplb.app.core.store.embedded;
 
 import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.process.CoreProblem;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.ConfigurationRules;
 import io.scrimplb.app.core.store.Document;
@@ -304,10 +306,10 @@ final class DocumentTable {
         return Optional.ofNullable(unwritten.get(key));
     }
 
-    Optional<String> writeProblem() {
+    Optional<Problem> writeProblem() {
         return unwritten.values().stream()
                 .findFirst()
-                .map(why -> unwritten.size() + " documents cannot be written to " + files.place() + ": " + why);
+                .map(why -> CoreProblem.SHARED_CONFIGURATION_NOT_SAVED.of(unwritten.size(), files.place(), why));
     }
 
     private void forget(DocumentKey key) {

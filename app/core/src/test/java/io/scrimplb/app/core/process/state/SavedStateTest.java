@@ -2,7 +2,9 @@ package io.scrimplb.app.core.process.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.ManualWorker;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Worker;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,7 +46,7 @@ final class SavedStateTest {
             var result = files.file("a", "").save(() -> "text");
             worker.runDue();
             assertThat(result.get().orElseThrow()).contains("cluster/a cannot be written");
-            assertThat(files.problems()).singleElement().asString().contains("state-dir");
+            assertThat(files.problems()).map(Problem::code).containsExactly(CoreProblem.STATE_NOT_SAVED);
 
             Files.delete(obstacle);
             worker.advance(Duration.ofSeconds(2));

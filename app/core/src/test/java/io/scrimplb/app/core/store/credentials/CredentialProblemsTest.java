@@ -43,6 +43,6 @@ final class CredentialProblemsTest {
     void onlyAnInvitedMachineIsMissed() {
         assertThat(CredentialProblems.away(List.of(away("web1", "invitation"), away("scaled", "token")), NOW))
                 .map(Problem::summary)
-                .containsExactly("web1 is gone");
+                .containsExactly("The backend on web1 is gone");
     }
 }

@@ -2,6 +2,8 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
@@ -17,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -127,8 +128,7 @@ final class CertificateMonitor {
             if (!failed.contains(name.port()) && !Thread.currentThread().isInterrupted()) {
                 try {
                     X509Certificate leaf = probe.shown(new InetSocketAddress(host, name.port()), name.example());
-                    fault(leaf, name.host())
-                            .ifPresent(fault -> faults.add("the certificate for " + name + " " + fault));
+                    fault(leaf, name.host()).ifPresent(fault -> faults.add(name + ": " + fault));
                 } catch (IOException | RuntimeException e) {
                     // No problem of its own: a firewall may well admit clients and not the orchestrator.
                     failed.add(name.port());
@@ -141,21 +141,20 @@ final class CertificateMonitor {
 
     private static Optional<String> fault(X509Certificate leaf, String host) {
         return CertificateNames.covers(Set.copyOf(CertificateNames.hosts(leaf)), host)
-                ? CertificateRegistry.dateProblem(leaf, Instant.now())
-                : Optional.of("is for other names");
+                ? CertificateRegistry.dateProblem(host, leaf, Instant.now()).map(Problem::message)
+                : Optional.of("The certificate is for other names.");
     }
 
-    /** What the last scans found; one line for each load balancer with a fault. */
-    Map<String, String> problems() {
-        Map<String, String> problems = new TreeMap<>();
+    /** What the last scans found; one problem for each load balancer with a fault. */
+    List<Problem> problems() {
+        List<Problem> problems = new ArrayList<>();
         for (Target target : targets.values()) {
             if (!target.faults.isEmpty()) {
                 int more = target.faults.size() - MAX_LISTED;
-                problems.put(
-                        "certificates of " + target.member.name() + "@" + AddressText.of(target.member.address()),
-                        target.faults.stream().limit(MAX_LISTED).collect(Collectors.joining("; "))
-                                + (more > 0 ? "; and " + more + " more" : "")
-                                + ": run 'scrimp doctor' there");
+                problems.add(FleetProblem.SERVED_CERTIFICATES_INVALID.about(
+                        target.member.name() + "@" + AddressText.of(target.member.address()),
+                        target.faults.stream().limit(MAX_LISTED).collect(Collectors.joining(" "))
+                                + (more > 0 ? " " + more + " more are not shown." : "")));
             }
         }
         return problems;

@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.database.Database;
 import io.scrimplb.app.fleet.database.Migrations;
@@ -41,7 +43,7 @@ final class DatabaseLedgerStore implements LedgerStore, AutoCloseable {
     // Guarded by this.
     private Optional<Ledger> read = Optional.empty();
     private Optional<Ledger> proposed = Optional.empty();
-    private Optional<String> obstacle = Optional.empty();
+    private Optional<Problem> obstacle = Optional.empty();
     private long askedNanos;
 
     /** @param self id of this member */
@@ -59,15 +61,15 @@ final class DatabaseLedgerStore implements LedgerStore, AutoCloseable {
         }
         long asked = System.nanoTime();
         Optional<Ledger> found = Optional.empty();
-        Optional<String> why = Optional.empty();
+        Optional<Problem> why = Optional.empty();
         try {
             if (master) {
                 found = connection.repeatable(open -> exchange(open, writing));
-                why = found.isPresent() ? why : Optional.of("another orchestrator has the lease in the database");
+                why = found.isPresent() ? why : Optional.of(FleetProblem.LEDGER_LEASE_TAKEN.of());
             }
         } catch (SQLException e) {
             checked = false;
-            why = Optional.of("the database cannot be used: " + Database.reason(e));
+            why = Optional.of(FleetProblem.LEDGER_DATABASE_FAILED.of(Database.reason(e)));
         }
         synchronized (this) {
             read = found;
@@ -129,8 +131,8 @@ final class DatabaseLedgerStore implements LedgerStore, AutoCloseable {
     }
 
     @Override
-    public synchronized Optional<String> obstacle() {
-        return obstacle.isPresent() || isFresh() ? obstacle : Optional.of("the database does not answer in time");
+    public synchronized Optional<Problem> obstacle() {
+        return obstacle.isPresent() || isFresh() ? obstacle : Optional.of(FleetProblem.LEDGER_DATABASE_SLOW.of());
     }
 
     @Override

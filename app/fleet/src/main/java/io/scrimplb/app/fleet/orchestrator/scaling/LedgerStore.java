@@ -1,5 +1,6 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
+import io.scrimplb.app.core.process.Problem;
 import java.util.Optional;
 
 /** Keeps the ledger so that only one master at a time changes it, and no successor repeats an order. Never blocks. */
@@ -10,6 +11,6 @@ interface LedgerStore {
     /** Begins to write the version after the one that is {@link #held}. It has succeeded when it is held in turn. */
     void propose(Ledger next);
 
-    /** Why a master may not act, in a line for people; empty if it may, or only waits for a write. */
-    Optional<String> obstacle();
+    /** Why a master may not act; empty if it may, or only waits for a write. */
+    Optional<Problem> obstacle();
 }

@@ -3,8 +3,10 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
@@ -260,25 +262,26 @@ public final class Orchestrator implements AutoCloseable {
     }
 
     private void publish(ClusterView view, PeerView peers, List<Member> share, long now) {
-        Map<String, String> found = new HashMap<>(certificates.problems());
-        local.flatMap(PrimaryLedgerStore::diskProblem).ifPresent(text -> found.put("orchestrator", text));
+        List<Problem> found = new ArrayList<>(certificates.problems());
+        local.flatMap(PrimaryLedgerStore::diskProblem).ifPresent(found::add);
         Optional<OrchestratorStatus.Leading> leading = Optional.empty();
         if (master) {
             if (config.primary().isPresent() && roles.primaries().size() > 1) {
-                found.put("orchestrator.primary", severalPrimaries(peers));
+                found.add(severalPrimaries(peers));
             }
-            controller.obstacle().ifPresent(text -> found.put("orchestrator", text));
-            prometheus.flatMap(PrometheusQueries::problem).ifPresent(text -> found.put("prometheus", text));
-            found.putAll(controller.problems(now));
+            controller.obstacle().ifPresent(found::add);
+            prometheus.flatMap(PrometheusQueries::problem).ifPresent(found::add);
+            controller
+                    .problems(now)
+                    .forEach((group, problem) -> found.add(problem.withSubject(new Subject(group, ""))));
             leading = Optional.of(new OrchestratorStatus.Leading(controller, collector.snapshot(view, Map.of())));
         }
         status.publish(roles, view, share, leading, found);
     }
 
-    private String severalPrimaries(PeerView peers) {
-        return roles.primaries().stream().map(peers.displayNames()::get).collect(Collectors.joining(" and "))
-                + " take themselves for the primary, and only the master acts; give each host a name of its own, and"
-                + " all orchestrators the same primary";
+    private Problem severalPrimaries(PeerView peers) {
+        return FleetProblem.ORCHESTRATOR_PRIMARY_AMBIGUOUS.of(
+                roles.primaries().stream().map(peers.displayNames()::get).collect(Collectors.joining(" and ")));
     }
 
     /** The JSON of {@code /api/v1/orchestrator}; at most a second old. */

@@ -2,7 +2,7 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.Machine;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
@@ -30,9 +31,6 @@ final class OrchestratorStatus {
 
     private final List<Group> groups;
     private final Map<String, Long> decisions = new ConcurrentHashMap<>();
-
-    /** Without messages, so that the grace time of a subject does not begin again when its message changes. */
-    private final Problems troubled = new Problems();
 
     private volatile Published published;
 
@@ -59,7 +57,11 @@ final class OrchestratorStatus {
                     .demands()
                     .forEach((name, demand) -> groups.add(new GroupStatus(name, demand.kind(), demand.reason())));
             Ledger ledger = controller.ledger();
-            return new MasterStatus(controller.obstacle(), ledger.version().term(), ledger.machines(), groups);
+            return new MasterStatus(
+                    controller.obstacle().map(Problem::details),
+                    ledger.version().term(),
+                    ledger.machines(),
+                    groups);
         }
     }
 
@@ -75,7 +77,7 @@ final class OrchestratorStatus {
 
     /** The orchestrator takes no part now. */
     void withdraw() {
-        troubled.set(List.of());
+
         published = IDLE;
     }
 
@@ -84,13 +86,13 @@ final class OrchestratorStatus {
         decisions.merge(kind, 1L, Long::sum);
     }
 
-    /** @param found the problems, by their object */
+    /** @param found the current problems. If several have the same subject, the last one is listed */
     void publish(
             OrchestratorRoles roles,
             ClusterView view,
             List<Member> share,
             Optional<Leading> leading,
-            Map<String, String> found) {
+            List<Problem> found) {
         long term = leading.map(master -> master.controller().ledger().version().term())
                 .orElse(0L);
         Status status = new Status(
@@ -102,16 +104,16 @@ final class OrchestratorStatus {
                         .toList(),
                 share.stream().map(Member::name).toList(),
                 leading.map(master -> MasterStatus.of(master.controller())));
-        troubled.set(found.keySet().stream()
-                .sorted()
-                .map(object -> new Problem(object, ""))
-                .toList());
-        List<Problem> problems = troubled.get().stream()
-                .map(each -> new Problem(each.subject(), found.getOrDefault(each.object(), ""), each.since()))
-                .toList();
+        // The grace period of a subject does not restart when its problem changes.
+        Map<Subject, Instant> since = new HashMap<>();
+        published.problems().forEach(problem -> since.put(problem.subject(), problem.since()));
+        Map<String, Problem> problems = new TreeMap<>();
+        for (Problem problem : found) {
+            problems.put(problem.object(), problem.withSince(since.getOrDefault(problem.subject(), Instant.now())));
+        }
         published = new Published(
                 JsonBinding.STANDARD.toText(status),
-                problems,
+                List.copyOf(problems.values()),
                 leading.isPresent(),
                 term,
                 leading.map(this::machines).orElse(Map.of()));

@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorRoles.Rank;
 import java.io.IOException;
@@ -40,7 +42,7 @@ final class PrimaryLedgerStore implements LedgerStore {
     private long highestTerm;
     private long waitingSince;
     private boolean skipWait;
-    private Optional<String> diskProblem = Optional.empty();
+    private Optional<Problem> diskProblem = Optional.empty();
 
     /**
      * @param name of this member
@@ -124,7 +126,7 @@ final class PrimaryLedgerStore implements LedgerStore {
             }
             diskProblem = Optional.empty();
         } catch (IOException e) {
-            diskProblem = Optional.of("the ledger cannot be written to state-dir: " + e.getMessage());
+            diskProblem = Optional.of(FleetProblem.LEDGER_NOT_SAVED.of(String.valueOf(e.getMessage())));
         }
     }
 
@@ -133,7 +135,7 @@ final class PrimaryLedgerStore implements LedgerStore {
         skipWait = true;
     }
 
-    Optional<String> diskProblem() {
+    Optional<Problem> diskProblem() {
         return diskProblem;
     }
 
@@ -149,14 +151,10 @@ final class PrimaryLedgerStore implements LedgerStore {
     }
 
     @Override
-    public Optional<String> obstacle() {
+    public Optional<Problem> obstacle() {
         if (!primary) {
-            return Optional.of("the primary " + primaryName + " is away; start its orchestrator, or name another"
-                    + " member in orchestrator.primary");
+            return Optional.of(FleetProblem.ORCHESTRATOR_PRIMARY_AWAY.of(primaryName));
         }
-        return writer
-                ? diskProblem
-                : Optional.of("it has no ledger of its own yet, and waits " + waitMillis / 1_000 + " s for machines"
-                        + " that were ordered before; if there are none, POST /api/v1/orchestrator/forget");
+        return writer ? diskProblem : Optional.of(FleetProblem.LEDGER_MISSING.of(waitMillis / 1_000));
     }
 }

@@ -2,6 +2,8 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.dnsprovider.JsonApi;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -23,7 +25,7 @@ final class PrometheusQueries {
     private final JsonApi api;
     private final List<String> queries;
     private final Map<String, Answer> answers = new ConcurrentHashMap<>();
-    private volatile Optional<String> problem = Optional.empty();
+    private volatile Optional<Problem> problem = Optional.empty();
 
     PrometheusQueries(URI server, List<String> queries) {
         this.api = new JsonApi(server, "");
@@ -32,7 +34,7 @@ final class PrometheusQueries {
 
     /** Blocks for up to 10 s for each query. */
     void ask(LongSupplier clock) {
-        Optional<String> failure = Optional.empty();
+        Optional<Problem> failure = Optional.empty();
         for (String query : queries) {
             long asked = clock.getAsLong();
             try {
@@ -40,7 +42,7 @@ final class PrometheusQueries {
                 answers.put(query, new Answer(value(api.send("GET", path, null).path("data")), asked));
             } catch (IOException e) {
                 answers.remove(query);
-                failure = Optional.of("Prometheus has no value for " + query + ": " + e.getMessage());
+                failure = Optional.of(FleetProblem.PROMETHEUS_QUERY_FAILED.of(query, String.valueOf(e.getMessage())));
             }
         }
         problem = failure;
@@ -69,7 +71,7 @@ final class PrometheusQueries {
                         Map.Entry::getKey, entry -> entry.getValue().value()));
     }
 
-    Optional<String> problem() {
+    Optional<Problem> problem() {
         return problem;
     }
 }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Timing;
 import io.scrimplb.app.fleet.orchestrator.actuator.MachineOrder;
@@ -104,9 +106,12 @@ final class Scaler {
     }
 
     /** What a person has to look at. */
-    Optional<String> problem(long now) {
+    Optional<Problem> problem(long now) {
         boolean blind = demand.kind() == Demand.Kind.UNKNOWN && isOver(demandSince, timing.sustain(), now);
-        return failure.or(() -> blind ? Optional.of(demand.reason() + ", so none is removed") : Optional.empty());
+        return failure.map(error -> FleetProblem.SCALING_FAILED.of(group.name(), error))
+                .or(() -> blind
+                        ? Optional.of(FleetProblem.SCALING_LOAD_UNKNOWN.of(group.name(), demand.reason()))
+                        : Optional.empty());
     }
 
     /** Call it several times a second. If a step is not taken, a later call decides anew. */

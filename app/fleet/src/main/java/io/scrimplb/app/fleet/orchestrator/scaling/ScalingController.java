@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.Machine;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
@@ -34,7 +36,7 @@ final class ScalingController {
 
     private Ledger ledger = Ledger.EMPTY;
     private Optional<Scaler.Step> pending = Optional.empty();
-    private Optional<String> minority = Optional.empty();
+    private Optional<Problem> minority = Optional.empty();
     private boolean forget;
 
     /** @param addsInMinority whether machines are added although most load balancers are away */
@@ -121,10 +123,8 @@ final class ScalingController {
         }
         long present = known.stream().filter(seen::contains).count();
         boolean most = 2 * present > known.size();
-        minority = most
-                ? Optional.empty()
-                : Optional.of("it sees only " + present + " of " + known.size() + " load balancers; if the others are"
-                        + " gone for good, POST /api/v1/orchestrator/forget");
+        minority =
+                most ? Optional.empty() : Optional.of(FleetProblem.ORCHESTRATOR_IN_MINORITY.of(present, known.size()));
         balancersSeen.keySet().removeIf(each -> !most || seen.contains(each) || !known.contains(each));
         known.removeIf(each -> now - balancersSeen.computeIfAbsent(each, absent -> now) > FORGET_MILLIS);
         return known;
@@ -160,21 +160,22 @@ final class ScalingController {
     }
 
     /** Why the master does less than it is asked to. */
-    Optional<String> obstacle() {
+    Optional<Problem> obstacle() {
         return store.obstacle()
                 .or(() -> minority.filter(why -> !addsInMinority))
-                .map(why -> "the master neither adds nor removes machines: " + why)
-                .or(() -> minority.map(why -> "the master removes no machines: " + why));
+                .map(why -> FleetProblem.SCALING_SUSPENDED.of().withCause(why))
+                .or(() -> minority.map(
+                        why -> FleetProblem.SCALING_DOWN_SUSPENDED.of().withCause(why)));
     }
 
     /** What a person has to look at, by group. */
-    Map<String, String> problems(long now) {
-        Map<String, String> problems = new TreeMap<>();
-        scalers.forEach((name, scaler) -> scaler.problem(now).ifPresent(text -> problems.put(name, text)));
+    Map<String, Problem> problems(long now) {
+        Map<String, Problem> problems = new TreeMap<>();
+        scalers.forEach((name, scaler) -> scaler.problem(now).ifPresent(problem -> problems.put(name, problem)));
         ledger.machines().stream()
                 .filter(machine -> !scalers.containsKey(machine.group()) && machine.state() != State.REMOVED)
                 .forEach(machine -> problems.put(
-                        machine.group(), "is no longer scaled, but " + machine.name() + " may still cost money"));
+                        machine.group(), FleetProblem.SCALING_GROUP_ABANDONED.of(machine.group(), machine.name())));
         return problems;
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.membership.Member;
 import io.scrimplb.seed.io.JsonBinding;
 import java.io.IOException;
@@ -68,8 +69,12 @@ class CertificateMonitorTest {
 
         scan(0, "good.test", "*.wild.test", "soon.test", "old.test", "wrong.test");
 
-        assertThat(certificates.problems().get("certificates of lb1@127.0.0.1:9999"))
-                .contains("soon.test:443 expires at", "old.test:443 expired at", "wrong.test:443 is for other names")
+        assertThat(certificates.problems())
+                .filteredOn(problem -> problem.object().equals("certificates of lb1@127.0.0.1:9999"))
+                .map(Problem::details)
+                .singleElement()
+                .asString()
+                .contains("soon.test:443: The certificate expires at", "old.test:443: The certificate expired at", "wrong.test:443: The certificate is for other names")
                 .doesNotContain("good.test", "wild.test", "more");
     }
 

@@ -18,7 +18,7 @@ class PrometheusQueriesTest {
         try (LocalHttp server = new LocalHttp(exchange -> LocalHttp.text(exchange, 400, answer))) {
             PrometheusQueries queries = new PrometheusQueries(URI.create(server.url()), List.of("sum("));
             queries.ask(() -> 0);
-            assertThat(queries.problem().orElseThrow()).endsWith("status 400: parse error: unclosed");
+            assertThat(queries.problem().orElseThrow().argument("error")).endsWith("status 400: parse error: unclosed");
         }
     }
 
@@ -37,7 +37,7 @@ class PrometheusQueriesTest {
                 result.set(useless);
                 queries.ask(() -> 0);
                 assertThat(queries.values(0)).isEmpty();
-                assertThat(queries.problem().orElseThrow()).startsWith("Prometheus has no value for a + b");
+                assertThat(queries.problem().orElseThrow().message()).startsWith("Prometheus has no value for a + b");
             }
         }
     }

@@ -131,7 +131,7 @@ class PromisesTest {
             assertThat(shares(fleet.awake())).containsExactlyInAnyOrderElementsOf(WORK);
             fleet.run(100_000);
             ScalingController watcher = fleet.masters().get(0).controller;
-            assertThat(watcher.obstacle().orElseThrow()).contains("the primary host0 is away");
+            assertThat(watcher.obstacle().orElseThrow().message()).contains("The primary host0 is away");
             assertThat(watcher.demands().get("load balancers").reason()).isEqualTo("there are 2, and min is 3");
             assertThat(fleet.ordered).isEmpty();
 
@@ -188,7 +188,7 @@ class PromisesTest {
         fleet.load = () -> fleet.booted() == 0 ? 90.0 : 50.0;
         fleet.run(20_000);
         assertThat(fleet.ordered).isEmpty();
-        assertThat(primary.controller.obstacle().orElseThrow()).contains("no space left");
+        assertThat(primary.controller.obstacle().orElseThrow().message()).contains("no space left");
         primary.diskFull = false;
         fleet.run(2_000);
         assertThat(fleet.ordered).hasSize(1);
@@ -246,7 +246,7 @@ class PromisesTest {
         fleet.run(1_000);
         fleet.heal();
         fleet.run(20_000);
-        assertThat(master.controller.obstacle().orElseThrow()).contains("sees only 3 of 6");
+        assertThat(master.controller.obstacle().orElseThrow().message()).contains("sees only 3 of 6");
     }
 
     @Test
@@ -257,7 +257,7 @@ class PromisesTest {
             fleet.run(30_000);
             assertThat(fleet.ordered).isEmpty();
             assertThat(fleet.masters())
-                    .map(master -> master.controller.obstacle().orElseThrow())
+                    .map(master -> master.controller.obstacle().orElseThrow().message())
                     .satisfiesExactly(
                             why -> assertThat(why).contains("neither adds nor removes", "sees only 2 of 4"),
                             why -> assertThat(why).contains("neither adds nor removes", "host0 is away"));
@@ -274,7 +274,7 @@ class PromisesTest {
         fleet.run(2 * ScalingController.FORGET_MILLIS);
         assertThat(fleet.ordered).hasSize(2);
         assertThat(fleet.removed).isEmpty();
-        assertThat(master.controller.obstacle().orElseThrow()).contains("sees only 1 of 3 load balancers");
+        assertThat(master.controller.obstacle().orElseThrow().message()).contains("sees only 1 of 3 load balancers");
 
         master.controller.forgetAbsent();
         fleet.run(5_000);

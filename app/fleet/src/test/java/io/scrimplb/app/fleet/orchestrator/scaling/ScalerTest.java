@@ -111,7 +111,7 @@ class ScalerTest {
         cpu.putAll(Map.of(buyOne(), 1.0, "own", 1.0, "other", 100.0));
         run(500);
         assertThat(events).hasSize(2);
-        assertThat(scaler.problem(now)).contains("figures are missing for cpu, so none is removed");
+        assertThat(scaler.problem(now).orElseThrow().argument("reason")).isEqualTo("figures are missing for cpu");
     }
 
     @Test
@@ -174,7 +174,7 @@ class ScalerTest {
         cpu.putAll(Map.of(buyOne(), 1.0, "own", -1.0));
         run(500);
         assertThat(events).hasSize(2);
-        assertThat(scaler.problem(now)).contains("figures are missing for cpu, so none is removed");
+        assertThat(scaler.problem(now).orElseThrow().argument("reason")).isEqualTo("figures are missing for cpu");
     }
 
     @Test
@@ -197,7 +197,7 @@ class ScalerTest {
         run(4 * 3_600);
         assertThat(calls.stream().filter(Scaler.Call::adds)).hasSize(9);
         assertThat(calls.stream().filter(call -> !call.adds())).hasSize(18);
-        assertThat(scaler.problem(now).orElseThrow()).contains("was not ready within 100 s");
+        assertThat(scaler.problem(now).orElseThrow().message()).contains("was not ready within 100 s");
     }
 
     @Test
@@ -217,7 +217,7 @@ class ScalerTest {
         cpu.put("own", 90.0);
         run(100);
         assertThat(ledger.machines()).isEmpty();
-        assertThat(scaler.problem(now).orElseThrow()).endsWith("was refused: no money");
+        assertThat(scaler.problem(now).orElseThrow().argument("error")).endsWith("was refused: no money");
 
         cpu.put("own", 60.0);
         run(3_500);
@@ -232,7 +232,7 @@ class ScalerTest {
         failure = Optional.of("status 500");
         run(200 + 150);
         assertThat(calls).hasSize(1 + 3);
-        assertThat(scaler.problem(now).orElseThrow()).contains("may still cost money");
+        assertThat(scaler.problem(now).orElseThrow().message()).contains("may still cost money");
         failure = Optional.empty();
         run(60);
         assertThat(scaler.problem(now)).isEmpty();

@@ -5,6 +5,8 @@ import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.peers.Topic;
 import io.scrimplb.app.core.process.ManualWorker;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Rule;
@@ -332,8 +334,10 @@ final class Simulation {
         }
 
         @Override
-        public Optional<String> obstacle() {
-            return databaseUp ? Optional.empty() : Optional.of("the database is away");
+        public Optional<Problem> obstacle() {
+            return databaseUp
+                    ? Optional.empty()
+                    : Optional.of(FleetProblem.LEDGER_DATABASE_FAILED.of("the database is away"));
         }
     }
 }

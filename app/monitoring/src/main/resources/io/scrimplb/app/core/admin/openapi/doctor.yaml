@@ -20,4 +20,6 @@ paths:
                       properties:
                         check: {type: string, description: What was checked}
                         level: {enum: [ok, unknown, warning, fault]}
-                        message: {type: string, description: One line. A fault comes with its cure}
+                        message: {type: string, description: "What was found, on one line"}
+                        code: {type: string, description: Identifies the kind of finding}
+                        hint: {type: string, description: What to do}

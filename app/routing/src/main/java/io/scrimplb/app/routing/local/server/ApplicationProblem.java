@@ -28,15 +28,15 @@ public final class ApplicationProblem {
         this.limiter = new LogLimiter(log, "problems of application " + application, 1, Duration.ofMinutes(1));
     }
 
-    /** @param message continues "application NAME" */
-    public void set(String message) {
-        if (held.getAsBoolean()
-                || present.filter(problem -> problem.message().equals(message)).isPresent()) {
+    /** Records a problem, and makes this application its subject. */
+    public void set(Problem found) {
+        Problem problem = found.withSubject(Subject.application(application));
+        if (held.getAsBoolean() || present.equals(Optional.of(problem))) {
             return;
         }
-        present = Optional.of(new Problem(Subject.application(application), message, Instant.now()));
+        present = Optional.of(problem);
         if (limiter.take(Instant.now())) {
-            log.warn("application {} {}", application, message);
+            log.warn("application {}: {}", application, problem.details());
         }
     }
 

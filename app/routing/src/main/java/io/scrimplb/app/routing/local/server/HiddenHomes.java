@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.local.server;
 
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -10,11 +12,14 @@ public final class HiddenHomes {
 
     private HiddenHomes() {}
 
-    /** What to do about a path that cannot be opened. Empty if it does not lie in hidden homes. */
-    public static Optional<String> advice(Path path) {
+    /** Returns the problem of a path that cannot be opened, if the reason is that home directories are hidden. */
+    public static Optional<Problem> problem(Path path, String error) {
+        return contain(path) ? Optional.of(RoutingProblem.PATH_IN_HOME_DIRECTORY.of(path, error)) : Optional.empty();
+    }
+
+    /** Returns whether a path lies in a home directory that this process cannot see. */
+    public static boolean contain(Path path) {
         boolean hidden = Files.exists(HOMES) && !Files.isExecutable(HOMES);
-        return hidden && (path.startsWith(HOMES) || path.startsWith("/root"))
-                ? Optional.of("this service cannot see home directories, so move it elsewhere, such as to /srv")
-                : Optional.empty();
+        return hidden && (path.startsWith(HOMES) || path.startsWith("/root"));
     }
 }

@@ -11,7 +11,7 @@ public interface LocalServer {
     void serve(Channel connection);
 
     /** What is wrong with the directories and sockets that it needs, and what to do. Called regularly. */
-    Optional<String> checkPaths();
+    Optional<Problem> checkPaths();
 
     /** Whether the application has stopped. Its port then refuses connections, so that load balancers see what they would with TCP. */
     default boolean hasStopped() {

@@ -2,6 +2,8 @@ package io.scrimplb.app.routing.local.server;
 
 import io.netty.channel.EventLoop;
 import io.scrimplb.app.core.config.AllowedDirs;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -123,7 +125,7 @@ public final class UnixSockets {
     }
 
     /** As {@link LocalServer#checkPaths}, for one socket. Does not connect, because the application would see that. */
-    public static Optional<String> check(Path socket, AllowedDirs allowed) {
+    public static Optional<Problem> check(Path socket, AllowedDirs allowed) {
         try {
             Path real = socket.toRealPath();
             allowed.base(real);
@@ -131,11 +133,9 @@ public final class UnixSockets {
             real.getFileSystem().provider().checkAccess(real, AccessMode.WRITE);
             return Optional.empty();
         } catch (IOException e) {
-            return Optional.of("cannot use unix:" + socket + " (" + IoErrorText.text(e)
-                    + "): "
-                    + HiddenHomes.advice(socket)
-                            .orElse("start the program that listens there, and let the user "
-                                    + System.getProperty("user.name") + " write to the socket"));
+            String error = IoErrorText.text(e);
+            return Optional.of(HiddenHomes.problem(socket, error)
+                    .orElse(RoutingProblem.SOCKET_UNUSABLE.of(socket, error, System.getProperty("user.name"))));
         }
     }
 }
