@@ -40,7 +40,12 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
      * @param error whether clients get errors or something is exposed
      */
     public record Entry(
-            String code, String kind, String name, String endpoint, boolean error, @JsonBinding.SkipInvalid Map<String, String> arguments) {
+            String code,
+            String kind,
+            String name,
+            String endpoint,
+            boolean error,
+            @JsonBinding.SkipInvalid Map<String, String> arguments) {
         public Entry {
             code = printable(code, MAX_CODE_CHARS);
             kind = printable(kind, MAX_NAME_CHARS);

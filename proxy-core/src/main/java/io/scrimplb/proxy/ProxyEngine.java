@@ -54,6 +54,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -403,12 +404,17 @@ public final class ProxyEngine implements ProxyServer {
 
     /** Explains what would happen to a request now. Changes nothing. Any thread but an event loop, since it may take some ten ms. */
     public Explanation explain(HypotheticalRequest request) {
+        return explain(request, UnaryOperator.identity());
+    }
+
+    /** As {@link #explain(HypotheticalRequest)}. In sentences, the address of an endpoint is replaced by its label. */
+    public Explanation explain(HypotheticalRequest request, UnaryOperator<String> labels) {
         return new Explainer(
                         context.snapshot(),
                         boundAddresses,
                         compiled.udpListeners().map(UdpListenerSpec::name).collect(Collectors.toSet()),
                         context.bans())
-                .explain(request);
+                .explain(request, labels);
     }
 
     /** The event loops, for checks whether they still respond. */

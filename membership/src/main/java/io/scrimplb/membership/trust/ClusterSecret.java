@@ -218,6 +218,6 @@ public final class ClusterSecret {
     }
 
     private static SecretException refused(String why) {
-        return new SecretException("cluster-secret: " + why);
+        return new SecretException("cluster-secret", why);
     }
 }

@@ -118,6 +118,6 @@ public final class Invitation {
     }
 
     private static SecretException refused(String why) {
-        return new SecretException("invitation: " + why);
+        return new SecretException("invitation", why);
     }
 }

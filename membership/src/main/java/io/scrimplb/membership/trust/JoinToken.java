@@ -225,6 +225,6 @@ public final class JoinToken {
     }
 
     private static SecretException refused(String why) {
-        return new SecretException("join-token: " + why);
+        return new SecretException("join-token", why);
     }
 }

@@ -33,7 +33,7 @@ public final class MachineKey {
             PrivateKey key = P256.privateKey(CheckedBase64.take(bytes, P256.SCALAR_BYTES));
             return new MachineKey(new KeyPair(P256.publicKey(CheckedBase64.take(bytes, P256.POINT_BYTES)), key));
         } catch (GeneralSecurityException | BufferUnderflowException e) {
-            throw new SecretException("key: it is damaged");
+            throw new SecretException("key", "it is damaged");
         }
     }
 

@@ -7,7 +7,16 @@ package io.scrimplb.membership.trust;
 public final class SecretException extends Exception {
     private static final long serialVersionUID = 1;
 
-    SecretException(String message) {
-        super(message);
+    private final String reason;
+
+    /** @param key the setting that usually holds the value, such as {@code join-token} */
+    SecretException(String key, String reason) {
+        super(key + ": " + reason);
+        this.reason = reason;
+    }
+
+    /** Returns the message without the key, which may not be the key that the user wrote. */
+    public String reason() {
+        return reason;
     }
 }

@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Follows a request that nobody has sent through one snapshot, step by step. Any thread. */
@@ -38,8 +39,8 @@ public final class Explainer {
     }
 
     /** Explains what would happen to a request now. Takes some milliseconds, or some ten if there are very many endpoints. */
-    public Explanation explain(HypotheticalRequest request) {
-        ExplanationBuilder steps = new ExplanationBuilder(request);
+    public Explanation explain(HypotheticalRequest request, UnaryOperator<String> labels) {
+        ExplanationBuilder steps = new ExplanationBuilder(request, labels);
         OpenListeners.Open open = listeners.at(request);
         if (open == null) {
             steps.end(

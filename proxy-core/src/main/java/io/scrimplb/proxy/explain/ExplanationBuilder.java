@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,7 @@ final class ExplanationBuilder {
     private static final String LOCATION = "Location";
 
     private final HypotheticalRequest request;
+    private final UnaryOperator<String> labels;
     private Optional<ListenerStep> listener = Optional.empty();
     private Optional<CertificateStep> certificate = Optional.empty();
     private final List<FilterStep> filters = new ArrayList<>();
@@ -40,7 +42,8 @@ final class ExplanationBuilder {
     private @Nullable Fate fate;
     private final List<String> advice = new ArrayList<>();
 
-    ExplanationBuilder(HypotheticalRequest request) {
+    ExplanationBuilder(HypotheticalRequest request, UnaryOperator<String> labels) {
+        this.labels = labels;
         this.request = request;
     }
 
@@ -139,7 +142,8 @@ final class ExplanationBuilder {
         List<Endpoint> chosen = preview.chosen();
         if (!preview.mustWait()) {
             String where = chosen.size() == 1
-                    ? "to " + name + " at " + Endpoint.label(chosen.get(0).address())
+                    ? "to " + name + " at "
+                            + labels.apply(Endpoint.label(chosen.get(0).address()))
                     : "to one of " + chosen.size() + " endpoints of " + name;
             boolean fit = chosen.stream().anyMatch(Endpoint::fit);
             end(

@@ -73,8 +73,8 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     }
 
     @Override
-    public String readable(String text) {
-        return hosted.local().withPaths(text);
+    public String label(String address) {
+        return hosted.local().label(address);
     }
 
     @Override

@@ -57,9 +57,13 @@ class OrchestratorAloneIT {
 
         Waiting.until(
                 "the certificate is an event",
-                () -> admin.get("/api/v1/events").body().contains("shop.test:" + https + " expires at"));
+                () -> admin.get("/api/v1/events")
+                        .body()
+                        .contains("shop.test:" + https + ": The certificate expires at"));
         assertThat(admin.status().path("problems").toString())
-                .contains("shop.test:" + https + " expires at", "other.test:" + https + " is for other names")
+                .contains(
+                        "shop.test:" + https + " expires at",
+                        "other.test:" + https + ": The certificate is for other names")
                 .doesNotContain("good.test");
 
         orchestrator.awaitLog("there are 1, and min is 2");

@@ -46,10 +46,10 @@ class OrchestratorPartitionIT {
 
         long start = System.nanoTime();
         fabric.isolate("lb1");
-        Waiting.until("another one watches", () -> obstacle(masterOf("lb2")).contains("the primary lb1 is away"));
+        Waiting.until("another one watches", () -> obstacle(masterOf("lb2")).contains("The primary lb1 is away"));
         Figures.tell("another master after the primary is cut off", Figures.since(start));
         Waiting.until("the primary holds still", () -> obstacle("lb1").contains("sees only 1 of 3"));
-        Waiting.until("it is a problem", () -> curl(masterOf("lb2"), "status").contains("the primary lb1 is away"));
+        Waiting.until("it is a problem", () -> curl(masterOf("lb2"), "status").contains("The primary lb1 is away"));
         Path calls = directory.resolve("command.calls");
         assertThat(calls).doesNotExist();
 

@@ -140,7 +140,7 @@ class PostgresFleetIT {
         Figures.tell("half-dead notifications are noticed after", ways("pull", "pull", "pull"));
         Waiting.until(
                 "the status says so",
-                () -> all.get(0).problems().contains("notifications of the database do not arrive"));
+                () -> all.get(0).problems().contains("Notifications from the database do not arrive"));
         Waiting.until(
                 "the metrics say so",
                 () -> all.get(0)

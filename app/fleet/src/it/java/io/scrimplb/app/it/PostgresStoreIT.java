@@ -137,7 +137,7 @@ class PostgresStoreIT {
             database.psql(
                     "postgres",
                     "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name LIKE '%listen%'");
-            return store.status().problems().toString().contains("notifications of the database do not arrive");
+            return store.status().problems().toString().contains("Notifications from the database do not arrive");
         });
 
         database.stop();

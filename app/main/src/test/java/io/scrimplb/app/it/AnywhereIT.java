@@ -169,7 +169,7 @@ class AnywhereIT {
             assertThat(process.report()).doesNotContain("does not answer at", "is broken");
         }
         assertThat(fabric.output("home1", "curl", "-s", "-m", "20", "127.0.0.1:9495/api/v1/doctor"))
-                .contains("home1 accepts connections");
+                .contains("Connections are accepted by home1");
     }
 
     @Test

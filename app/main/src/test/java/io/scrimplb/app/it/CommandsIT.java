@@ -83,7 +83,7 @@ class CommandsIT {
                 .satisfiesExactlyInAnyOrder(
                         port -> assertThat(port).contains("cannot reach port 443:", "Allow this TCP traffic"),
                         application -> assertThat(application)
-                                .contains("shop is down", "web:8082", "start")
+                                .contains("shop is down", "web:8082", "Start")
                                 .doesNotContain("blog"),
                         open -> assertThat(open).contains("Anybody can join the cluster", "cluster-secret"),
                         certificate -> assertThat(certificate)

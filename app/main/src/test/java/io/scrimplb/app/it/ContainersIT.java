@@ -256,7 +256,7 @@ class ContainersIT {
 
         engine.start("blue");
 
-        Waiting.until("blue has been refused", () -> problems().contains("create this one again"));
+        Waiting.until("blue has been refused", () -> problems().contains("recreate this one"));
         assertThat(HttpClientConnection.get(listenPort, "a.test", "/").body()).startsWith("127.0.0.2");
     }
 

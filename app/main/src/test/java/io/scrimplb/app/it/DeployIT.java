@@ -272,7 +272,8 @@ class DeployIT {
         Scrimp status = rig.scrimp("status", "--admin-address", "127.0.0.1:" + adminPort)
                 .run();
         assertThat(status.stdout()).as(status.report()).anyMatch(line -> line.matches("wiki .*sleeping.*"));
-        assertThat(admin.get("/api/v1/doctor").body()).doesNotContain("wiki refuses", "wiki has no");
+        assertThat(admin.get("/api/v1/doctor").body())
+                .doesNotContain("wiki is not listening", "wiki cannot be reached", "wiki is down");
         assertThat(new Admin(wiki.adminPort).get("/api/v1/doctor").body()).contains("wiki is stopped on purpose");
         assertThat(admin.status().path("problems").toString()).doesNotContain("wiki");
         assertThat(new Admin(wiki.adminPort).status().findPath("conditions").has("sleeping"))

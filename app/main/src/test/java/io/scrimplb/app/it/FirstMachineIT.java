@@ -115,8 +115,10 @@ class FirstMachineIT {
         machine.awaitLine("status", "wiki .*");
         assertThat(machine.run("status")).doesNotContainPattern("(?i)member|cluster|announce|offer|tunnel");
 
+        assertThat(machine.run("doctor")).doesNotContainPattern("(?i)member|cluster");
         wiki.close();
         machine.awaitLine("doctor", "FAULT.*wiki.*");
+        machine.awaitLine("status", "wiki is down: Nothing is listening on .*");
     }
 
     @Test

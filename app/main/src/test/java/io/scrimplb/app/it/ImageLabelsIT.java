@@ -93,7 +93,7 @@ class ImageLabelsIT {
         for (int i = 0; i < 20; i++) {
             assertThat(HttpClientConnection.get(port, "vault.test", "/").body()).isEqualTo("vault / null");
         }
-        assertThat(problems()).contains("container evil is not served", inImage ? "of its image" : "other filters");
+        assertThat(problems()).contains("container evil is not served", inImage ? "of its image" : "different filters");
     }
 
     @Test
@@ -106,7 +106,7 @@ class ImageLabelsIT {
                 "it is refused or served",
                 () -> problems().contains("blog")
                         || !balancer.admin().endpoints("blog").isEmpty());
-        assertThat(problems()).contains("its image cannot be inspected", "allow /images");
+        assertThat(problems()).contains("its image cannot be inspected", "Allow /images");
         assertThat(balancer.admin().endpoints("blog")).isEmpty();
 
         engine.failing().clear();

@@ -47,7 +47,10 @@ public final class EndpointProblems {
 
     private static Problem surplus(Endpoint endpoint) {
         return RoutingProblem.ENDPOINT_SENDS_SURPLUS
-                .about(endpoint.key().upstream(), endpoint.shown(), EndpointState.SURPLUS_MEMORY.toMinutes())
+                .about(
+                        endpoint.key().upstream(),
+                        Endpoint.label(endpoint.address()),
+                        EndpointState.SURPLUS_MEMORY.toMinutes())
                 .withKey(endpoint.shown());
     }
 

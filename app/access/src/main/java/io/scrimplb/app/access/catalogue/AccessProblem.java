@@ -7,15 +7,47 @@ import io.scrimplb.app.core.process.ProblemCode;
 
 /** The problems of logins. */
 public enum AccessProblem implements ProblemCode {
-    CONSOLE_WITHOUT_SECRET(warning("console", "Nobody can log in to the console on {machine}", "Logins cannot be verified, because the cluster has no secret.", "Set the same cluster-secret on all members. 'scrimp secret' generates one.")),
-    LOGIN_WITHOUT_KEY(error("login", "The login {name} does not work", "It has no key for its sessions, so clients get 503.", "Give the cluster a secret, or set a client-secret of at least {length} characters.")),
-    LOGIN_APPLICATION_MISSING(error("login", "The login {name} does not work", "There is no application {service}, so clients get 503.", "Start that application, or correct the login's application setting.")),
-    LOGIN_HOST_UNKNOWN(error("login", "The login {name} does not work", "The host {host} cannot be resolved, so clients get 503.", "Correct the login's url.")),
-    LOGIN_LOOP(error("login", "The login {name} does not work", "Its url leads to a load balancer, so clients get 503.", "Name the application behind that URL in the login's application setting.")),
-    LOGIN_HANDSHAKE_FAILED(error("login", "The login {name} does not work", "{service} cannot be reached over HTTPS, so clients get 503.", "The log gives the reason. If the service uses a private CA, make it a static backend with"
- + " backend-tls, and name that backend in the login's application setting.")),
-    LOGIN_SERVICE_UNREACHABLE(error("login", "The login {name} does not work", "{service} does not answer ({cause}), so clients get 503.", "Start the service, or correct the login's url.")),
-    LOGIN_PROVIDER_FAILED(error("login", "The login {name} does not work", "Nobody can log in at {issuer}: {error}.", "Check that the provider is running, and that issuer, client-id and client-secret are correct."));
+    CONSOLE_WITHOUT_SECRET(warning(
+            "console",
+            "Nobody can log in to the console on {machine}",
+            "Logins cannot be verified, because the cluster has no secret.",
+            "Set the same cluster-secret on all members. 'scrimp secret' generates one.")),
+    LOGIN_WITHOUT_KEY(error(
+            "login",
+            "The login {name} does not work",
+            "It has no key for its sessions, so clients get 503.",
+            "Give the cluster a secret, or set a client-secret of at least {length} characters.")),
+    LOGIN_APPLICATION_MISSING(error(
+            "login",
+            "The login {name} does not work",
+            "There is no application {service}, so clients get 503.",
+            "Start that application, or correct the login's application setting.")),
+    LOGIN_HOST_UNKNOWN(error(
+            "login",
+            "The login {name} does not work",
+            "The host {host} cannot be resolved, so clients get 503.",
+            "Correct the login's url.")),
+    LOGIN_LOOP(error(
+            "login",
+            "The login {name} does not work",
+            "Its url leads to a load balancer, so clients get 503.",
+            "Name the application behind that URL in the login's application setting.")),
+    LOGIN_HANDSHAKE_FAILED(error(
+            "login",
+            "The login {name} does not work",
+            "{service} cannot be reached over HTTPS, so clients get 503.",
+            "The log gives the reason. If the service uses a private CA, make it a static backend with"
+                    + " backend-tls, and name that backend in the login's application setting.")),
+    LOGIN_SERVICE_UNREACHABLE(error(
+            "login",
+            "The login {name} does not work",
+            "{service} does not answer ({cause}), so clients get 503.",
+            "Start the service, or correct the login's url.")),
+    LOGIN_PROVIDER_FAILED(error(
+            "login",
+            "The login {name} does not work",
+            "Nobody can log in at {issuer}: {error}.",
+            "Check that the provider is running, and that issuer, client-id and client-secret are correct."));
 
     private final Definition definition;
 

@@ -265,7 +265,7 @@ final class AuthSite implements AutoCloseable {
 
     synchronized List<String> problems() {
         return Stream.concat(cluster.registry.problems().stream(), features.problems().stream())
-                .map(problem -> problem.subject() + ": " + problem.message())
+                .map(problem -> problem.subject() + ": " + problem.details())
                 .toList();
     }
 

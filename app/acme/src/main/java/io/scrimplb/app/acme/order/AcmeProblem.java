@@ -7,16 +7,52 @@ import io.scrimplb.app.core.process.ProblemCode;
 
 /** The problems of automatic certificates. */
 public enum AcmeProblem implements ProblemCode {
-    ACME_ORDER_FAILED(error("certificate", "The order for {name} failed", "The certificate could not be ordered: {error}. The order will be tried again at {time}.", "")),
-    ACME_HOST_INVALID(error("certificate", "No certificate can be ordered for {name}", "{name} is not a host name that a CA accepts.", "Use a name with two or more labels that consist of letters, digits and hyphens.")),
-    ACME_HOST_IS_ADDRESS(error("certificate", "No certificate can be ordered for {name}", "{name} is an address, and certificates are ordered only for names.", "Use a domain name, or provide a certificate file.")),
-    ACME_HOST_PRIVATE(error("certificate", "No certificate can be ordered for {name}", "{name} ends in .{suffix}, for which no public CA issues certificates.", "Use a public domain, or provide a certificate file.")),
-    ACME_WILDCARD_NEEDS_DNS(error("certificate", "No certificate can be ordered for {name}", "{name} is a wildcard, which can be validated only through DNS.", "Configure acme.dns or acme.dns-hook.")),
-    ACME_TOO_MANY_HOSTS(error("certificate", "No certificate can be ordered for {name}", "{name} exceeds the limit of {limit} hosts with automatic certificates.", "Use a wildcard domain, or provide a certificate file.")),
-    ACME_CERTIFICATES_NOT_SAVED(warning("acme", "{machine} cannot save automatic certificates", "{count} certificates, including the one for {host}, cannot be saved: {error}. They are in use,"
- + " but would be lost in a restart.", "Check the free space and the permissions of the state directory.")),
-    ACME_STATE_NOT_SAVED(warning("acme", "{machine} cannot save automatic certificates", "No certificates are ordered, because {error}.", "Check the free space and the permissions of the state directory.")),
-    ACME_NOT_CONFIGURED_EVERYWHERE(warning("acme", "{machine} cannot share automatic certificates", "{count} load balancers, including {example}, do not take part in automatic certificates.", "Give all load balancers the same acme settings."));
+    ACME_ORDER_FAILED(error(
+            "certificate",
+            "The order for {name} failed",
+            "The certificate could not be ordered: {error}. The order will be tried again at {time}.",
+            "")),
+    ACME_HOST_INVALID(error(
+            "certificate",
+            "No certificate can be ordered for {name}",
+            "{name} is not a host name that a CA accepts.",
+            "Use a name with two or more labels that consist of letters, digits and hyphens.")),
+    ACME_HOST_IS_ADDRESS(error(
+            "certificate",
+            "No certificate can be ordered for {name}",
+            "{name} is an address, and certificates are ordered only for names.",
+            "Use a domain name, or provide a certificate file.")),
+    ACME_HOST_PRIVATE(error(
+            "certificate",
+            "No certificate can be ordered for {name}",
+            "{name} ends in .{suffix}, for which no public CA issues certificates.",
+            "Use a public domain, or provide a certificate file.")),
+    ACME_WILDCARD_NEEDS_DNS(error(
+            "certificate",
+            "No certificate can be ordered for {name}",
+            "{name} is a wildcard, which can be validated only through DNS.",
+            "Configure acme.dns or acme.dns-hook.")),
+    ACME_TOO_MANY_HOSTS(error(
+            "certificate",
+            "No certificate can be ordered for {name}",
+            "{name} exceeds the limit of {limit} hosts with automatic certificates.",
+            "Use a wildcard domain, or provide a certificate file.")),
+    ACME_CERTIFICATES_NOT_SAVED(warning(
+            "acme",
+            "{machine} cannot save automatic certificates",
+            "{count} certificates, including the one for {host}, cannot be saved: {error}. They are in use,"
+                    + " but would be lost in a restart.",
+            "Check the free space and the permissions of the state directory.")),
+    ACME_STATE_NOT_SAVED(warning(
+            "acme",
+            "{machine} cannot save automatic certificates",
+            "No certificates are ordered, because {error}.",
+            "Check the free space and the permissions of the state directory.")),
+    ACME_NOT_CONFIGURED_EVERYWHERE(warning(
+            "acme",
+            "{machine} cannot share automatic certificates",
+            "{count} load balancers, including {example}, do not take part in automatic certificates.",
+            "Give all load balancers the same acme settings."));
 
     private final Definition definition;
 

@@ -9,52 +9,164 @@ import io.scrimplb.app.core.process.Subject;
 
 /** The problems of the applications that are defined on this machine, and of their containers. */
 public enum AgentProblem implements ProblemCode {
-    APPLICATION_FILE_INVALID(error(Subject.APPLICATION_FILE, "A file in apps.d on {machine} is broken", "{errors}.", "Correct the file. It is reloaded automatically.")),
-    APPLICATION_FILE_WARNING(warning(Subject.APPLICATION_FILE, "A file in apps.d on {machine} needs attention", "{warning}.", "")),
-    APPLICATION_FILE_MISSING(error(Subject.APPLICATION_FILE, "A file in apps.d on {machine} is broken", "No valid file defines {application} any more. It keeps its previous definition until the errors"
- + " are fixed.", "Correct the files that have errors.")),
-    ADDED_APPLICATIONS_UNREADABLE(error("scrimp add", "An application on {machine} is not served", "The applications that were created with 'scrimp add' cannot be read: {error}.", "Check the permissions of the state directory.")),
-    APPLICATION_NAME_TAKEN(error("definitions", "An application on {machine} is defined twice", "The definition of {application} from {ignored} is skipped, because {used} defines an application"
- + " with the same name.", "Remove or rename one of the two.")),
-    APPLICATION_FLAG_OVERRIDDEN(warning("definitions", "An application on {machine} is defined twice", "{application} is served as defined in apps.d, and its --app flag is ignored.", "Start the process without that flag.")),
-    APPLICATION_PORT_RESERVED(error("definitions", "An application on {machine} is not served", "{application} is skipped, because this process serves a directory or socket at port {port}.", "Correct its application-port.")),
-    APPLICATION_HOST_UNKNOWN(error("definitions", "An application on {machine} is not served", "The host {host} of {application} cannot be resolved.", "Correct its address, or fix the DNS server.")),
-    APPLICATION_HOST_STALE(error("definitions", "An application on {machine} may have an outdated address", "The host {host} of {application} cannot be resolved, so its last address is used.", "Correct its address, or fix the DNS server.")),
-    APPLICATION_ADDRESS_RESERVED(error("definitions", "An application on {machine} is not served", "The address of {application} {reason}.", "Correct its address.")),
-    ENGINE_NOT_FOUND(error("docker", "{machine} cannot find its container engine", "Containers cannot be listed: {error}.", "Start the engine (for Podman: systemctl enable --now podman.socket) and mount its socket, or"
- + " correct DOCKER_HOST or docker.socket.")),
-    ENGINE_UNREACHABLE(error("docker", "{machine} cannot reach its container engine", "The engine at {socket} does not respond ({error}). Known containers stay as they were, and new"
- + " ones are not detected.", "Start the engine, or correct DOCKER_HOST or docker.socket in the configuration.")),
-    ENGINE_ACCESS_DENIED(error("docker", "{machine} cannot reach its container engine", "The engine at {socket} refuses access ({error}). Known containers stay as they were, and new"
- + " ones are not detected.", "Add the user {user} to the group of that socket (in a container, use --group-add), and restart"
- + " Scrimp LB.")),
-    CONTAINER_NOT_INSPECTED(error("docker", "A container on {machine} cannot be inspected", "The engine does not describe the container {container} ({error}), so its last known state is"
- + " used.", "Check the log of the container engine.")),
-    CONTAINER_STOPPED(error("docker", "A container on {machine} is not running", "The container {container} of {application} is not running on {machine}.", "Start the container. If it exited unexpectedly, check its log.").withCondition(Problem.DOWN)),
-    CONTAINER_UNHEALTHY(error("docker", "A container on {machine} is not served", "The container {container} of {application} fails its health check.", "Check the container's log.")),
-    CONTAINER_STILL_STARTING(error("docker", "A container on {machine} is not served", "The container {container} of {application} has not passed its health check yet.", "Check the container's log.")),
-    CONTAINER_UNREACHABLE(error("docker", "A container on {machine} is not served", "Scrimp LB has no route to the container {container} of {application}.", "Publish its port (-p 127.0.0.1::{port}), or run Scrimp LB in a container on the same network.")),
-    CONTAINER_PORT_CLOSED(error("docker", "A container on {machine} is not served", "The container {container} of {application} is not listening on {addresses}.", "Unless it is still starting, make it listen on 0.0.0.0:{port}, or correct the label scrimp.port.")),
-    CONTAINER_LABEL_INVALID(error("docker", "A container on {machine} is not served", "{error}.", "Correct the label and recreate the container.")),
-    CONTAINER_LABEL_UNSUPPORTED(error("docker", "A container on {machine} was refused", "The container {container} is not served: {reason}.", "Give it equivalent scrimp labels, including scrimp.domains.")),
-    CONTAINER_CONFLICT(error("docker", "A container on {machine} was refused", "The container {container} is not served: the application {application} belongs to {owner}, which"
- + " has different {settings}.", "Give both containers the same labels, give this one another scrimp.name, or remove the other"
- + " one.")),
-    CONTAINER_OUTDATED(error("docker", "A container on {machine} was refused", "The container {container} is not served: the application {application} belongs to {owner}, which"
- + " has different {settings}.", "Give both containers the same labels, give this one another scrimp.name, or remove the other one"
- + " and then recreate this one.")),
-    IMAGE_NOT_INSPECTED(error("docker", "A container on {machine} was refused", "The container {container} is not served: its image cannot be inspected ({error}), so any of its"
- + " labels could be inherited.", "Allow /images in the socket proxy. If you trust all your images, you can set docker.trust-images"
- + " to true instead.")),
-    IMAGE_LABELS_IGNORED(error("docker", "A container on {machine} was refused", "The container {container} is not served: labels and variables of its image are ignored, even if"
- + " the container repeats them.", "Give the container labels of its own, or scrimp.enable=false. If you trust all your images, you"
- + " can set docker.trust-images to true instead.")),
-    IMAGE_PROTECTION_IGNORED(error("docker", "A container on {machine} was refused", "The container {container} is not served: labels and variables of its image are ignored, but they"
- + " may be meant to protect it.", "Override them with different values on the container. If you trust all your images, you can set"
- + " docker.trust-images to true instead.")),
-    SLEEP_SETTINGS_DIFFER(error(Subject.APPLICATION, "{name} does not sleep", "Its endpoints on {machine} differ in sleep-after or unit.", "Give all of them the same values.")),
-    SLEEP_FAILED(error(Subject.APPLICATION, "{name} cannot be put to sleep", "It keeps running on {machine}: {error}.", "Check that Scrimp is allowed to stop its unit or container.")),
-    WAKE_FAILED(error(Subject.APPLICATION, "{name} did not wake up", "It could not be started on {machine}, so its clients get 503: {error}.", "Check the application's log."));
+    APPLICATION_FILE_INVALID(error(
+            Subject.APPLICATION_FILE,
+            "A file in apps.d on {machine} is broken",
+            "{errors}.",
+            "Correct the file. It is reloaded automatically.")),
+    APPLICATION_FILE_WARNING(
+            warning(Subject.APPLICATION_FILE, "A file in apps.d on {machine} needs attention", "{warning}.", "")),
+    APPLICATION_FILE_MISSING(error(
+            Subject.APPLICATION_FILE,
+            "A file in apps.d on {machine} is broken",
+            "No valid file defines {application} any more. It keeps its previous definition until the errors"
+                    + " are fixed.",
+            "Correct the files that have errors.")),
+    ADDED_APPLICATIONS_UNREADABLE(error(
+            "scrimp add",
+            "An application on {machine} is not served",
+            "The applications that were created with 'scrimp add' cannot be read: {error}.",
+            "Check the permissions of the state directory.")),
+    APPLICATION_NAME_TAKEN(error(
+            "definitions",
+            "An application on {machine} is defined twice",
+            "The definition of {application} from {ignored} is skipped, because {used} defines an application"
+                    + " with the same name.",
+            "Remove or rename one of the two.")),
+    APPLICATION_FLAG_OVERRIDDEN(warning(
+            "definitions",
+            "An application on {machine} is defined twice",
+            "{application} is served as defined in apps.d, and its --app flag is ignored.",
+            "Start the process without that flag.")),
+    APPLICATION_PORT_RESERVED(error(
+            "definitions",
+            "An application on {machine} is not served",
+            "{application} is skipped, because this process serves a directory or socket at port {port}.",
+            "Correct its application-port.")),
+    APPLICATION_HOST_UNKNOWN(error(
+            "definitions",
+            "An application on {machine} is not served",
+            "The host {host} of {application} cannot be resolved.",
+            "Correct its address, or fix the DNS server.")),
+    APPLICATION_HOST_STALE(error(
+            "definitions",
+            "An application on {machine} may have an outdated address",
+            "The host {host} of {application} cannot be resolved, so its last address is used.",
+            "Correct its address, or fix the DNS server.")),
+    APPLICATION_ADDRESS_RESERVED(error(
+            "definitions",
+            "An application on {machine} is not served",
+            "The address of {application} {reason}.",
+            "Correct its address.")),
+    ENGINE_NOT_FOUND(error(
+            "docker",
+            "{machine} cannot find its container engine",
+            "Containers cannot be listed: {error}.",
+            "Start the engine (for Podman: systemctl enable --now podman.socket) and mount its socket, or"
+                    + " correct DOCKER_HOST or docker.socket.")),
+    ENGINE_UNREACHABLE(error(
+            "docker",
+            "{machine} cannot reach its container engine",
+            "The engine at {socket} does not respond ({error}). Known containers stay as they were, and new"
+                    + " ones are not detected.",
+            "Start the engine, or correct DOCKER_HOST or docker.socket in the configuration.")),
+    ENGINE_ACCESS_DENIED(error(
+            "docker",
+            "{machine} cannot reach its container engine",
+            "The engine at {socket} refuses access ({error}). Known containers stay as they were, and new"
+                    + " ones are not detected.",
+            "Add the user {user} to the group of that socket (in a container, use --group-add), and restart"
+                    + " Scrimp LB.")),
+    CONTAINER_NOT_INSPECTED(error(
+            "docker",
+            "A container on {machine} cannot be inspected",
+            "The engine does not describe the container {container} ({error}), so its last known state is" + " used.",
+            "Check the log of the container engine.")),
+    CONTAINER_STOPPED(error(
+                    "docker",
+                    "A container on {machine} is not running",
+                    "The container {container} of {application} is not running on {machine}.",
+                    "Start the container. If it exited unexpectedly, check its log.")
+            .withCondition(Problem.DOWN)),
+    CONTAINER_UNHEALTHY(error(
+            "docker",
+            "A container on {machine} is not served",
+            "The container {container} of {application} fails its health check.",
+            "Check the container's log.")),
+    CONTAINER_STILL_STARTING(error(
+            "docker",
+            "A container on {machine} is not served",
+            "The container {container} of {application} has not passed its health check yet.",
+            "Check the container's log.")),
+    CONTAINER_UNREACHABLE(error(
+            "docker",
+            "A container on {machine} is not served",
+            "Scrimp LB has no route to the container {container} of {application}.",
+            "Publish its port (-p 127.0.0.1::{port}), or run Scrimp LB in a container on the same network.")),
+    CONTAINER_PORT_CLOSED(error(
+            "docker",
+            "A container on {machine} is not served",
+            "The container {container} of {application} is not listening on {addresses}.",
+            "Unless it is still starting, make it listen on 0.0.0.0:{port}, or correct the label scrimp.port.")),
+    CONTAINER_LABEL_INVALID(error(
+            "docker",
+            "A container on {machine} is not served",
+            "{error}.",
+            "Correct the label and recreate the container.")),
+    CONTAINER_LABEL_UNSUPPORTED(error(
+            "docker",
+            "A container on {machine} was refused",
+            "The container {container} is not served: {reason}.",
+            "Give it equivalent scrimp labels, including scrimp.domains.")),
+    CONTAINER_CONFLICT(error(
+            "docker",
+            "A container on {machine} was refused",
+            "The container {container} is not served: the application {application} belongs to {owner}, which"
+                    + " has different {settings}.",
+            "Give both containers the same labels, give this one another scrimp.name, or remove the other" + " one.")),
+    CONTAINER_OUTDATED(error(
+            "docker",
+            "A container on {machine} was refused",
+            "The container {container} is not served: the application {application} belongs to {owner}, which"
+                    + " has different {settings}.",
+            "Give both containers the same labels, give this one another scrimp.name, or remove the other one"
+                    + " and then recreate this one.")),
+    IMAGE_NOT_INSPECTED(error(
+            "docker",
+            "A container on {machine} was refused",
+            "The container {container} is not served: its image cannot be inspected ({error}), so any of its"
+                    + " labels could be inherited.",
+            "Allow /images in the socket proxy. If you trust all your images, you can set docker.trust-images"
+                    + " to true instead.")),
+    IMAGE_LABELS_IGNORED(error(
+            "docker",
+            "A container on {machine} was refused",
+            "The container {container} is not served: labels and variables of its image are ignored, even if"
+                    + " the container repeats them.",
+            "Give the container labels of its own, or scrimp.enable=false. If you trust all your images, you"
+                    + " can set docker.trust-images to true instead.")),
+    IMAGE_PROTECTION_IGNORED(error(
+            "docker",
+            "A container on {machine} was refused",
+            "The container {container} is not served: labels and variables of its image are ignored, but they"
+                    + " may be meant to protect it.",
+            "Override them with different values on the container. If you trust all your images, you can set"
+                    + " docker.trust-images to true instead.")),
+    SLEEP_SETTINGS_DIFFER(error(
+            Subject.APPLICATION,
+            "{name} does not sleep",
+            "Its endpoints on {machine} differ in sleep-after or unit.",
+            "Give all of them the same values.")),
+    SLEEP_FAILED(error(
+            Subject.APPLICATION,
+            "{name} cannot be put to sleep",
+            "It keeps running on {machine}: {error}.",
+            "Check that Scrimp is allowed to stop its unit or container.")),
+    WAKE_FAILED(error(
+            Subject.APPLICATION,
+            "{name} did not wake up",
+            "It could not be started on {machine}, so its clients get 503: {error}.",
+            "Check the application's log."));
 
     private final Definition definition;
 

@@ -21,6 +21,7 @@ final class DeployProgress {
     private final String id = Long.toHexString(ThreadLocalRandom.current().nextLong());
     private final String application;
     private final List<String> lines = new ArrayList<>();
+    private final List<String> warnings = new ArrayList<>();
     private final CompletableFuture<DeployStatus> ended = new CompletableFuture<>();
     private State state = State.WORKING;
     private String detail = "";
@@ -72,7 +73,9 @@ final class DeployProgress {
     }
 
     void warn(String line) {
-        say(DeployStatus.WARNING + line);
+        String warning = "warning: " + line;
+        warnings.add(warning);
+        say(warning);
     }
 
     void waitsFor(String what) {
@@ -98,7 +101,7 @@ final class DeployProgress {
     }
 
     DeployStatus status() {
-        return new DeployStatus(id, state, detail, List.copyOf(lines));
+        return new DeployStatus(id, state, detail, List.copyOf(lines), List.copyOf(warnings));
     }
 
     /** Completed by {@link #publish}. */

@@ -1,5 +1,6 @@
 package io.scrimplb.app.agent.deploy;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 
 /**
@@ -8,14 +9,14 @@ import java.util.List;
  * @param id tells it from other deploys of the application
  * @param lines what has happened, for people. The last one of a deploy that has ended is its result
  * @param detail what it waits for at the moment; may be empty
+ * @param warnings the lines that must not be overlooked
  */
-public record DeployStatus(String id, State state, String detail, List<String> lines) {
-    /** Begins a line that a person should not overlook. */
-    static final String WARNING = "warning: ";
-
-    public List<String> warnings() {
-        return lines.stream().filter(line -> line.startsWith(WARNING)).toList();
-    }
+public record DeployStatus(
+        String id,
+        State state,
+        String detail,
+        List<String> lines,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<String> warnings) {
 
     public enum State {
         WORKING,

@@ -283,7 +283,7 @@ public final class Deploys implements Feature, MembershipEvents {
                         String effect = "nothing was changed; " + application + " would serve only from "
                                 + Release.label(winner.endpoints(definitionForDeploy(application)));
                         return CompletableFuture.completedFuture(
-                                new DeployStatus("", DeployStatus.State.DONE, "", List.of(effect)));
+                                new DeployStatus("", DeployStatus.State.DONE, "", List.of(effect), List.of()));
                     }
                     Kind kind = promote ? Kind.DEPLOY : Kind.ROLL_BACK;
                     return run(new SwitchDeploy(

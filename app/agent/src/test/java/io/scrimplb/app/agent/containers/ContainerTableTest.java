@@ -4,6 +4,7 @@ import static io.scrimplb.app.agent.containers.ScriptedEngine.container;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.core.config.ApplicationDefinition;
@@ -332,5 +333,18 @@ final class ContainerTableTest {
     void aWrongNameOpensNoPathEither() {
         run("admin", DOMAIN, ADMIN, ALLOW, "scrimp.name=my admin");
         assertThat(after(Duration.ZERO)).containsExactly("my_admin closed");
+    }
+
+    @Test
+    void aContainerThatStaysStoppedIsNamedAsTheReason() {
+        run("shop", DOMAIN);
+        var exited = container("shop", "172.17.0.2", 80, DOMAIN);
+        exited.withObject("/State").put("Status", "exited");
+        table.put(Container.of(exited, Set.of()), Image.NONE, now);
+        assertThat(problems()).as("during a restart").isEmpty();
+
+        after(ContainerTable.SILENT);
+        assertThat(table.result(now, connected).problems())
+                .containsExactly(AgentProblem.CONTAINER_STOPPED.of("shop", "shop"));
     }
 }

@@ -25,7 +25,7 @@ public record ApiToken(String name, Access access, Claims claims, Instant expire
     /** Name of a client with the {@code admin-token} of the configuration. */
     static final String ADMIN = "admin";
     /** Name of a client on this machine, if no token is needed. */
-    static final String LOCAL = "local";
+    public static final String LOCAL = "local";
 
     private static final Pattern NAME = Pattern.compile("[\\p{L}\\p{N}][\\p{L}\\p{N}._@+-]{0,63}");
     private static final JsonTrees JSON = new JsonTrees();

@@ -28,7 +28,7 @@ public final class SecretChecks {
         try {
             return JoinToken.parse(text);
         } catch (SecretException bad) {
-            throw new BadValueException(reason(bad));
+            throw new BadValueException(bad.reason());
         }
     });
 
@@ -36,7 +36,7 @@ public final class SecretChecks {
         try {
             return Invitation.parse(ScalarTypes.TEXT.parse(text));
         } catch (SecretException bad) {
-            throw new BadValueException(reason(bad));
+            throw new BadValueException(bad.reason());
         }
     });
 
@@ -115,15 +115,8 @@ public final class SecretChecks {
                 ClusterSecret.parse(
                         text, root.find(ScrimpSchema.ALLOW_WEAK_SECRET).orElse(false));
             } catch (SecretException bad) {
-                problems.add(object, key, reason(bad));
+                problems.add(object, key, bad.reason());
             }
         });
-    }
-
-    /** The message without its key, which may not be the one that the user wrote. */
-    private static String reason(SecretException bad) {
-        String message = String.valueOf(bad.getMessage());
-        int colon = message.indexOf(": ");
-        return colon < 0 ? message : message.substring(colon + 2);
     }
 }

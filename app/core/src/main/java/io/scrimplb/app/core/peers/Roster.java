@@ -285,11 +285,21 @@ public final class Roster implements AutoCloseable {
         return names(one -> one.state() == State.ACTIVE);
     }
 
-    /** Those of {@link #unreachable} that are not being replaced by a new process. */
-    public synchronized List<String> lost() {
-        return names(one -> one.state() == State.ACTIVE
-                && finishing.values().stream()
-                        .noneMatch(process -> process.address().equals(one.address())));
+    /**
+     * Returns the {@link #unreachable} load balancers that are not being replaced by a new process. Each display name is
+     * mapped to the name or address that identifies the load balancer in {@link #forget}.
+     */
+    public synchronized Map<String, String> lost() {
+        Map<String, String> lost = new TreeMap<>();
+        for (Entry entry : absent()) {
+            if (entry.state() == State.ACTIVE
+                    && finishing.values().stream()
+                            .noneMatch(process -> process.address().equals(entry.address()))) {
+                String shown = displayName(entry.name(), entry.address());
+                lost.put(shown, shown.equals(entry.name()) ? shown : entry.address());
+            }
+        }
+        return lost;
     }
 
     /** Those that cannot be asked what they have in flight: the {@link #unreachable} ones, and those that stop and finish their requests. */

@@ -4,43 +4,148 @@ import static io.scrimplb.app.core.process.ProblemCode.error;
 import static io.scrimplb.app.core.process.ProblemCode.unknown;
 import static io.scrimplb.app.core.process.ProblemCode.warning;
 
-
 /** The problems of the configuration, the state directory, certificates, credentials and cluster membership. */
 public enum CoreProblem implements ProblemCode {
-    CONFIGURATION_INVALID(error("configuration file", "The configuration file on {machine} is not in force", "{errors}. The process keeps its previous configuration, but would fail to restart.", "Correct the file and run 'scrimp reload'.")),
-    CONFIGURATION_NOT_RELOADED(error("configuration file", "The configuration file on {machine} is not in force", "The file is valid again, but the last reload failed.", "Run 'scrimp reload'.")),
-    CONFIGURATION_PARTLY_IGNORED(warning("configuration file", "The configuration file on {machine} needs attention", "{error}.", "Correct the file and run 'scrimp reload'.")),
-    RESTART_REQUIRED(warning("restart", "{machine} needs a restart", "The changes to {keys} take effect only after a restart.", "Restart the {role}, or revert the changes and run 'scrimp reload'.")),
-    CONFIGURATION_CONFLICT(warning("configuration conflict", "Two changes to {name} are in conflict", "Both changes set the same key, and only the later value is in effect.", "Choose one of them in the console or at /api/v1/config/{name}/conflicts.")),
-    SHARED_CONFIGURATION_INVALID(warning("shared configuration", "Part of the shared configuration has no effect on {machine}", "{error}.", "Correct the document, or revert its last change.")),
-    SHARED_CONFIGURATION_NOT_SAVED(warning("shared configuration", "{machine} cannot save the shared configuration", "{count} documents cannot be written to {directory}: {error}.", "Check the free space and the permissions of that directory.")),
-    STATE_NOT_SAVED(warning("state-dir", "{machine} cannot save its state", "{file} cannot be written: {error}. As a result, {consequence}.", "Check the free space and the permissions of the state directory.")),
-    PROBLEM_LIST_INCOMPLETE(warning("status", "Some problems on {machine} cannot be listed", "An internal error occurred while the problems were being collected.", "Please report this bug, and include the error from the log.")),
-    DOMAIN_WITHOUT_CERTIFICATE(error("certificates", "A domain has no certificate on {machine}", "No certificate covers {domains}, so browsers refuse the connection.", "Add a certificate under certificates in the configuration, or turn on acme.")),
-    CERTIFICATE_MISSING(error("certificate", "The certificate {name} is missing", "", "").withCondition("unusable")),
-    CERTIFICATE_NOT_REPLACED(warning("certificate", "The certificate {name} cannot be replaced", "The previous certificate remains in use.", "").withCondition("unusable")),
-    CERTIFICATE_FILE_INVALID(error("certificate", "The certificate {name} cannot be loaded", "The certificate file cannot be used: {error}.", "Put a valid certificate into that file. It is reloaded automatically.")),
-    CERTIFICATE_FILE_OUTDATED(warning("certificate", "The certificate {name} has to be renewed by hand", "", "Put a valid certificate into that file. It is reloaded automatically.")),
-    CERTIFICATE_NOT_YET_VALID(error("certificate", "The certificate {name} is not valid yet", "The certificate is not valid before {time}.", "").withCondition("unusable")),
-    CERTIFICATE_EXPIRING(warning("certificate", "The certificate {name} expires soon", "The certificate expires at {time}.", "").withCondition(Problem.EXPIRY)),
-    CERTIFICATE_EXPIRED(error("certificate", "The certificate {name} has expired", "The certificate expired at {time}.", "").withCondition(Problem.EXPIRY)),
+    CONFIGURATION_INVALID(error(
+            "configuration file",
+            "The configuration file on {machine} is not in force",
+            "{errors}. The process keeps its previous configuration, but would fail to restart.",
+            "Correct the file and run 'scrimp reload'.")),
+    CONFIGURATION_NOT_RELOADED(error(
+            "configuration file",
+            "The configuration file on {machine} is not in force",
+            "The file is valid again, but the last reload failed.",
+            "Run 'scrimp reload'.")),
+    CONFIGURATION_PARTLY_IGNORED(warning(
+            "configuration file",
+            "The configuration file on {machine} needs attention",
+            "{error}.",
+            "Correct the file and run 'scrimp reload'.")),
+    RESTART_REQUIRED(warning(
+            "restart",
+            "{machine} needs a restart",
+            "The changes to {keys} take effect only after a restart.",
+            "Restart the {role}, or revert the changes and run 'scrimp reload'.")),
+    CONFIGURATION_CONFLICT(warning(
+            "configuration conflict",
+            "Two changes to {name} are in conflict",
+            "Both changes set the same key, and only the later value is in effect.",
+            "Choose one of them in the console or at /api/v1/config/{name}/conflicts.")),
+    SHARED_CONFIGURATION_INVALID(warning(
+            "shared configuration",
+            "Part of the shared configuration has no effect on {machine}",
+            "{error}.",
+            "Correct the document, or revert its last change.")),
+    SHARED_CONFIGURATION_NOT_SAVED(warning(
+            "shared configuration",
+            "{machine} cannot save the shared configuration",
+            "{count} documents cannot be written to {directory}: {error}.",
+            "Check the free space and the permissions of that directory.")),
+    STATE_NOT_SAVED(warning(
+            "state-dir",
+            "{machine} cannot save its state",
+            "{file} cannot be written: {error}. As a result, {consequence}.",
+            "Check the free space and the permissions of the state directory.")),
+    PROBLEM_LIST_INCOMPLETE(warning(
+            "status",
+            "Some problems on {machine} cannot be listed",
+            "An internal error occurred while the problems were being collected.",
+            "Please report this bug, and include the error from the log.")),
+    DOMAIN_WITHOUT_CERTIFICATE(error(
+            "certificates",
+            "A domain has no certificate on {machine}",
+            "No certificate covers {domains}, so browsers refuse the connection.",
+            "Add a certificate under certificates in the configuration, or turn on acme.")),
+    CERTIFICATE_MISSING(
+            error("certificate", "The certificate {name} is missing", "", "").withCondition("unusable")),
+    CERTIFICATE_NOT_REPLACED(warning(
+                    "certificate",
+                    "The certificate {name} cannot be replaced",
+                    "The previous certificate remains in use.",
+                    "")
+            .withCondition("unusable")),
+    CERTIFICATE_FILE_INVALID(error(
+            "certificate",
+            "The certificate {name} cannot be loaded",
+            "The certificate file cannot be used: {error}.",
+            "Put a valid certificate into that file. It is reloaded automatically.")),
+    CERTIFICATE_FILE_OUTDATED(warning(
+            "certificate",
+            "The certificate {name} has to be renewed by hand",
+            "",
+            "Put a valid certificate into that file. It is reloaded automatically.")),
+    CERTIFICATE_NOT_YET_VALID(error(
+                    "certificate",
+                    "The certificate {name} is not valid yet",
+                    "The certificate is not valid before {time}.",
+                    "")
+            .withCondition("unusable")),
+    CERTIFICATE_EXPIRING(
+            warning("certificate", "The certificate {name} expires soon", "The certificate expires at {time}.", "")
+                    .withCondition(Problem.EXPIRY)),
+    CERTIFICATE_EXPIRED(
+            error("certificate", "The certificate {name} has expired", "The certificate expired at {time}.", "")
+                    .withCondition(Problem.EXPIRY)),
     CERTIFICATE_BEING_ORDERED(unknown("certificate", "The certificate for {name} is being ordered.", "")),
-    CREDENTIAL_NOT_SAVED(warning("credential", "{machine} cannot save its credential", "The credential cannot be saved in {directory}: {error}. The machine may need a new invitation"
- + " after a restart.", "Allow the user that runs Scrimp to write to that directory.")),
-    CREDENTIAL_REVOKED(warning("credential", "The credential of {machine} is no longer valid", "This load balancer was revoked.", "Stop it, or run 'scrimp invite --role lb' on another load balancer to readmit it.")),
-    JOIN_TOKEN_EXPIRING(warning("credential", "{machine} may be unable to rejoin after a restart", "Its join-token is valid only until {time}, and it cannot save a credential of its own.", "Give it a writable state directory, or a new token from 'scrimp token create'.")),
-    JOIN_TOKEN_EXPIRED(error("credential", "{host} at {address} cannot join", "Its join-token expired at {time}.", "Give it a new token from 'scrimp token create', or run 'scrimp invite' on a load balancer and"
- + " run the printed command on that machine.").withCondition("refused")),
-    REVOKED_MACHINE_CONNECTING(warning("credential", "{host} at {address} cannot join", "The machine was revoked, but is still trying to connect.", "Stop Scrimp on that machine. To readmit it, run 'scrimp invite' on a load balancer and run the"
- + " printed command on that machine.").withCondition("refused")),
-    API_TOKEN_EXPIRING(warning("credential", "The token {token} expires soon", "It expires at {time}.", "Replace it with a new token from 'scrimp token create', and then run 'scrimp revoke {name}'.").withCondition(Problem.EXPIRY)),
-    BACKEND_GONE(warning("backend", "The backend on {host} is gone", "It is not connected to any load balancer.", "Check that the machine is running, and start its backend. If it is gone for good, run 'scrimp"
- + " revoke {name}'.").withCondition(Problem.AWAY)),
-    NO_NETWORK_ADDRESS(warning("address", "{machine} is waiting for a network address", "No other host can reach it at {address}.", "Check the network connection of the machine.")),
-    BALANCER_LINK_BROKEN(warning("link", "A link of {machine} is broken", "The link between {member} and {other} is broken, so another member relays their cluster"
- + " messages.", "Check the firewalls and routes between these addresses, in both directions.")),
-    BACKEND_LINK_BROKEN(warning("link", "A link of {machine} is broken", "The link between {member} and {other} is broken. Another member relays their cluster messages,"
- + " but no requests.", "Check the firewalls and routes between these addresses, in both directions.")),
+    CREDENTIAL_NOT_SAVED(warning(
+            "credential",
+            "{machine} cannot save its credential",
+            "The credential cannot be saved in {directory}: {error}. The machine may need a new invitation"
+                    + " after a restart.",
+            "Allow the user that runs Scrimp to write to that directory.")),
+    CREDENTIAL_REVOKED(warning(
+            "credential",
+            "The credential of {machine} is no longer valid",
+            "This load balancer was revoked.",
+            "Stop it, or run 'scrimp invite --role lb' on another load balancer to readmit it.")),
+    JOIN_TOKEN_EXPIRING(warning(
+            "credential",
+            "{machine} may be unable to rejoin after a restart",
+            "Its join-token is valid only until {time}, and it cannot save a credential of its own.",
+            "Give it a writable state directory, or a new token from 'scrimp token create'.")),
+    JOIN_TOKEN_EXPIRED(error(
+                    "credential",
+                    "{host} at {address} cannot join",
+                    "Its join-token expired at {time}.",
+                    "Give it a new token from 'scrimp token create', or run 'scrimp invite' on a load balancer and"
+                            + " run the printed command on that machine.")
+            .withCondition("refused")),
+    REVOKED_MACHINE_CONNECTING(warning(
+                    "credential",
+                    "{host} at {address} cannot join",
+                    "The machine was revoked, but is still trying to connect.",
+                    "Stop Scrimp on that machine. To readmit it, run 'scrimp invite' on a load balancer and run the"
+                            + " printed command on that machine.")
+            .withCondition("refused")),
+    API_TOKEN_EXPIRING(warning(
+                    "credential",
+                    "The token {token} expires soon",
+                    "It expires at {time}.",
+                    "Replace it with a new token from 'scrimp token create', and then run 'scrimp revoke {name}'.")
+            .withCondition(Problem.EXPIRY)),
+    BACKEND_GONE(warning(
+                    "backend",
+                    "The backend on {host} is gone",
+                    "It is not connected to any load balancer.",
+                    "Check that the machine is running, and start its backend. If it is gone for good, run 'scrimp"
+                            + " revoke {name}'.")
+            .withCondition(Problem.AWAY)),
+    NO_NETWORK_ADDRESS(warning(
+            "address",
+            "{machine} is waiting for a network address",
+            "No other host can reach it at {address}.",
+            "Check the network connection of the machine.")),
+    BALANCER_LINK_BROKEN(warning(
+            "link",
+            "A link of {machine} is broken",
+            "The link between {member} and {other} is broken, so another member relays their cluster" + " messages.",
+            "Check the firewalls and routes between these addresses, in both directions.")),
+    BACKEND_LINK_BROKEN(warning(
+            "link",
+            "A link of {machine} is broken",
+            "The link between {member} and {other} is broken. Another member relays their cluster messages,"
+                    + " but no requests.",
+            "Check the firewalls and routes between these addresses, in both directions.")),
     CLUSTER_NOT_FOUND(warning("cluster", "{machine} cannot find its cluster", "{reason}.", "")),
     CLUSTER_TROUBLE(warning("cluster", "The cluster has a problem on {machine}", "{reason}.", "")),
     ANNOUNCEMENT_REFUSED(warning("load balancer", "The load balancer {name} reports a problem", "{report}", ""));

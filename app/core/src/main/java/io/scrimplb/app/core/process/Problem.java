@@ -311,9 +311,12 @@ public record Problem(
         return summary + separator + message + (hint.isEmpty() ? "" : " Hint: " + hint);
     }
 
-    @Override public String toString() { return sentence(); }
+    @Override
+    public String toString() {
+        return sentence();
+    }
 
- private String join(Set<String> sentences, String template) {
+    private String join(Set<String> sentences, String template) {
         sentences.add(render(template));
         sentences.remove("");
         return String.join(" ", sentences);
@@ -329,8 +332,8 @@ public record Problem(
             String fallback = parameter.equals(NAME) ? subject.name() : open == 0 ? "This machine" : "this machine";
             text.append(template, position, open).append(arguments.getOrDefault(parameter, fallback));
             // A quoted error may bring its own final punctuation.
- boolean ended = !text.isEmpty() && ".?!".indexOf(text.charAt(text.length() - 1)) >= 0;
- position = close + (ended && template.startsWith(".", close + 1) ? 2 : 1);
+            boolean ended = !text.isEmpty() && ".?!".indexOf(text.charAt(text.length() - 1)) >= 0;
+            position = close + (ended && template.startsWith(".", close + 1) ? 2 : 1);
         }
         return text.append(template, position, template.length()).toString();
     }

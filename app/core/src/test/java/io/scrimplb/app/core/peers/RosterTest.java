@@ -111,7 +111,7 @@ final class RosterTest {
         assertThat(roster(a).lost()).isEmpty();
 
         fleet.run(Roster.REPLACEMENT.toMillis());
-        assertThat(roster(a).lost()).containsExactly("lb-c");
+        assertThat(roster(a).lost()).containsOnlyKeys("lb-c");
     }
 
     @Test

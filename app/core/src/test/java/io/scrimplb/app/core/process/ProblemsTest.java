@@ -36,4 +36,15 @@ final class ProblemsTest {
         assertThat(problems.set(List.of(other)).ended()).containsExactly(first);
         assertThat(problems.set(List.of(again)).begun()).containsExactly(again);
     }
+
+    @Test
+    void causesComeFirstAndArgumentsAreNotExpanded() {
+        Problem problem = CoreProblem.CERTIFICATE_EXPIRED
+                .about("a.test", "noon")
+                .withCause(CoreProblem.CERTIFICATE_FILE_INVALID.about("a.test", "is {name} meant?"));
+
+        assertThat(problem.message())
+                .isEqualTo("The certificate file cannot be used: is {name} meant? The certificate expired at noon.");
+        assertThat(problem.hint()).isEqualTo(problem.causes().get(0).hint());
+    }
 }

@@ -7,11 +7,31 @@ import io.scrimplb.app.core.process.Subject;
 
 /** The problems of static sites and PHP applications. */
 public enum FilesProblem implements ProblemCode {
-    DIRECTORY_UNREADABLE(error(Subject.APPLICATION, "The directory of {name} cannot be read", "{machine} cannot serve {directory} ({error}).", "Create the directory, and allow the user {user} to read it.")),
-    FALLBACK_FILE_MISSING(error(Subject.APPLICATION, "The fallback file of {name} is missing", "{machine} has no file {file} in {directory}.", "Create the file, or correct the fallback setting.")),
-    FILE_UNREADABLE(error(Subject.APPLICATION, "A file of {name} cannot be read", "{machine} cannot read a file in {directory} ({error}).", "Check the disk and the limit on open files (ulimit -n).")),
-    TEMPORARY_SPACE_EXHAUSTED(error(Subject.APPLICATION, "{name} has run out of temporary space", "{machine} {error}.", "Free some space in that directory.")),
-    PHP_UNREACHABLE(error(Subject.APPLICATION, "PHP is not available for {name}", "{machine} cannot reach php-fpm at {address} ({error}), so requests for scripts get 502.", "Start php-fpm, or correct files.php."));
+    DIRECTORY_UNREADABLE(error(
+            Subject.APPLICATION,
+            "The directory of {name} cannot be read",
+            "{machine} cannot serve {directory} ({error}).",
+            "Create the directory, and allow the user {user} to read it.")),
+    FALLBACK_FILE_MISSING(error(
+            Subject.APPLICATION,
+            "The fallback file of {name} is missing",
+            "{machine} has no file {file} in {directory}.",
+            "Create the file, or correct the fallback setting.")),
+    FILE_UNREADABLE(error(
+            Subject.APPLICATION,
+            "A file of {name} cannot be read",
+            "{machine} cannot read a file in {directory} ({error}).",
+            "Check the disk and the limit on open files (ulimit -n).")),
+    TEMPORARY_SPACE_EXHAUSTED(error(
+            Subject.APPLICATION,
+            "{name} has run out of temporary space",
+            "{machine} {error}.",
+            "Free some space in that directory.")),
+    PHP_UNREACHABLE(error(
+            Subject.APPLICATION,
+            "PHP is not available for {name}",
+            "{machine} cannot reach php-fpm at {address} ({error}), so requests for scripts get 502.",
+            "Start php-fpm, or correct files.php."));
 
     private final Definition definition;
 

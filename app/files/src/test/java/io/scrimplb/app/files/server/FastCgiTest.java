@@ -338,7 +338,7 @@ final class FastCgiTest {
             assertThat(site.problems())
                     .singleElement()
                     .asString()
-                    .contains("cannot reach php-fpm at 127.0.0.1:" + nobody.port(), "start php-fpm");
+                    .contains("cannot reach php-fpm at 127.0.0.1:" + nobody.port(), "Start php-fpm");
             assertThat(ask(port, "GET /inside").body()).isEqualTo("b");
         }
     }

@@ -94,7 +94,7 @@ public final class TestSite implements AutoCloseable {
     }
 
     public List<String> problems() {
-        return local.problems().stream().map(Problem::message).toList();
+        return local.problems().stream().map(Problem::details).toList();
     }
 
     @Override

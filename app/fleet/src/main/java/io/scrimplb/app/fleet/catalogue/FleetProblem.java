@@ -6,51 +6,185 @@ import io.scrimplb.app.core.process.ProblemCode;
 
 /** The problems of DNS, the virtual IP, trees, the database and the orchestrator. */
 public enum FleetProblem implements ProblemCode {
-    DNS_UPDATE_FAILED(warning("dns", "{machine} cannot update DNS", "The records of {domain} cannot be updated, so clients may get old addresses: {error}.", "Check the credentials and the zone of the DNS provider.")),
-    DNS_NO_READY_BALANCER(warning("dns", "DNS answers from {machine} may be outdated", "No load balancer is ready, so clients get the last known addresses, if there are any.", "Check /readyz on each load balancer.")),
-    DNS_PRIVATE_ADDRESS(warning("dns", "DNS answers from {machine} contain a private address", "Clients get the private address {address} along with public ones.", "Set dns.public-addresses or dns.hand-out on that load balancer.")),
-    DNS_PORT_NOT_BOUND(warning("dns", "{machine} cannot answer DNS queries", "{error}.", "If another name server such as systemd-resolved uses the port, set dns.address to one specific"
- + " address of this host.")),
-    VIRTUAL_IP_LINK_DOWN(warning("virtual IP", "{machine} cannot take the virtual IP", "The virtual IP {address} cannot be used here, because {device} is down or has no carrier.", "Check the network interface.")),
-    VIRTUAL_IP_IN_USE(warning("virtual IP", "{machine} cannot take the virtual IP", "The virtual IP {address} is left to a host that answers for it on {device} but is not reachable"
- + " as a cluster member.", "Check the connection to the other load balancers, and make sure that no other host uses the"
- + " address.")),
-    VIRTUAL_IP_NOT_TAKEN(warning("virtual IP", "{machine} cannot take the virtual IP", "The virtual IP {address} cannot be taken, so it is left to another load balancer: {error}.", "")),
-    PARENT_NOT_FOUND(warning("parents", "{machine} has no parent", "No parent was found.", "Check load-balancer-config.parents, and make sure that a parent is running.")),
+    DNS_UPDATE_FAILED(warning(
+            "dns",
+            "{machine} cannot update DNS",
+            "The records of {domain} cannot be updated, so clients may get old addresses: {error}.",
+            "Check the credentials and the zone of the DNS provider.")),
+    DNS_NO_READY_BALANCER(warning(
+            "dns",
+            "DNS answers from {machine} may be outdated",
+            "No load balancer is ready, so clients get the last known addresses, if there are any.",
+            "Check /readyz on each load balancer.")),
+    DNS_PRIVATE_ADDRESS(warning(
+            "dns",
+            "DNS answers from {machine} contain a private address",
+            "Clients get the private address {address} along with public ones.",
+            "Set dns.public-addresses or dns.hand-out on that load balancer.")),
+    DNS_PORT_NOT_BOUND(warning(
+            "dns",
+            "{machine} cannot answer DNS queries",
+            "{error}.",
+            "If another name server such as systemd-resolved uses the port, set dns.address to one specific"
+                    + " address of this host.")),
+    VIRTUAL_IP_LINK_DOWN(warning(
+            "virtual IP",
+            "{machine} cannot take the virtual IP",
+            "The virtual IP {address} cannot be used here, because {device} is down or has no carrier.",
+            "Check the network interface.")),
+    VIRTUAL_IP_IN_USE(warning(
+            "virtual IP",
+            "{machine} cannot take the virtual IP",
+            "The virtual IP {address} is left to a host that answers for it on {device} but is not reachable"
+                    + " as a cluster member.",
+            "Check the connection to the other load balancers, and make sure that no other host uses the"
+                    + " address.")),
+    VIRTUAL_IP_NOT_TAKEN(warning(
+            "virtual IP",
+            "{machine} cannot take the virtual IP",
+            "The virtual IP {address} cannot be taken, so it is left to another load balancer: {error}.",
+            "")),
+    PARENT_NOT_FOUND(warning(
+            "parents",
+            "{machine} has no parent",
+            "No parent was found.",
+            "Check load-balancer-config.parents, and make sure that a parent is running.")),
     PARENT_REFUSES(warning("parents", "The parent {parent} reports a problem with {machine}", "", "")),
-    PARENT_PORTS_EXHAUSTED(warning("parents", "{machine} cannot announce everything to its parents", "{application} is not announced in full, because parents.ports has no free port or the limit of"
- + " {limit} ports is reached.", "Widen parents.ports, or move applications to another branch.")),
-    BRANCH_TOO_MANY_VERSIONS(warning("parents", "{machine} cannot announce everything to its parents", "{application} has more than {limit} versions, and the extra versions are not announced.", "Stop the versions that are no longer needed.")),
-    BRANCH_PORTS_DIFFER(warning("parents", "{machine} cannot announce everything to its parents", "{application} has several listen ports, and only the routes of {port} are announced.", "Give all its backends the same listen-port.")),
-    BRANCH_PATHS_DIFFER(warning("parents", "{machine} cannot announce everything to its parents", "{application} has different paths on its domains, and only some domains are announced.", "Give all its backends the same domains and paths.")),
-    BRANCH_CLIENT_CA(warning("parents", "{machine} cannot ask for client certificates", "{application} has client-ca, but only the top of a tree can ask for a certificate. Clients that"
- + " connect through the parents get 503.", "Set that filter at the top of the tree instead.")),
-    DATABASE_NOTIFICATIONS_LOST(warning("shared configuration", "{machine} is polling the database", "Notifications from the database do not arrive, so this load balancer pulls changes every"
- + " {seconds} s.", "Look for a firewall or a connection pool between the load balancer and the database.")),
-    DATABASE_UNREACHABLE(warning("shared configuration", "{machine} cannot use the database", "The database cannot be used ({error}), so changes come from other load balancers.", "Check the connection from this machine to the database.")),
-    DATABASE_DOWN(warning("shared configuration", "{machine} cannot use the database", "The database cannot be used ({error}), so this load balancer serves its last good copy.", "Check that the database is running and reachable.")),
-    DATABASE_DOWN_WITHOUT_COPY(warning("shared configuration", "{machine} cannot use the database", "The database cannot be used ({error}). This load balancer has no copy, and runs without the"
- + " shared configuration.", "Check that the database is running and reachable.")),
-    DATABASE_COPY_NOT_SAVED(warning("shared configuration", "{machine} cannot save the shared configuration", "The last good copy {file} cannot be written ({error}), so a start without the database would"
- + " miss changes.", "Check the free space and the permissions of the state directory.")),
-    DATABASE_DOCUMENT_INVALID(warning("shared configuration", "{machine} ignores a change in the database", "Validation failed: {error}.", "Correct the document in the database.")),
-    DATABASE_MORE_DOCUMENTS_INVALID(warning("shared configuration", "{machine} ignores a change in the database", "{count} more documents in the database are not valid.", "Correct the listed documents to see the others.")),
-    SCALING_SUSPENDED(warning("orchestrator", "The orchestrator on {machine} cannot scale", "The master neither adds nor removes machines.", "")),
-    SCALING_DOWN_SUSPENDED(warning("orchestrator", "The orchestrator on {machine} cannot scale down", "The master removes no machines.", "")),
-    ORCHESTRATOR_IN_MINORITY(warning("orchestrator", "The orchestrator on {machine} has no majority", "The orchestrator sees only {present} of {known} load balancers.", "If the others are gone for good, send POST /api/v1/orchestrator/forget.")),
-    ORCHESTRATOR_PRIMARY_AWAY(warning("orchestrator", "The primary orchestrator is away", "The primary {primary} is away.", "Start its orchestrator, or name another member in orchestrator.primary.")),
-    ORCHESTRATOR_PRIMARY_AMBIGUOUS(warning("orchestrator.primary", "There are several primary orchestrators", "{members} each consider themselves the primary, but only the master acts.", "Give each host a unique name, and configure the same primary on all orchestrators.")),
-    LEDGER_MISSING(warning("orchestrator", "The orchestrator on {machine} has no ledger", "The orchestrator has no ledger of its own yet, and waits {seconds} s for machines that were"
- + " ordered earlier.", "If there are none, send POST /api/v1/orchestrator/forget.")),
-    LEDGER_NOT_SAVED(warning("orchestrator", "The orchestrator on {machine} cannot save its ledger", "The ledger cannot be written to state-dir: {error}.", "Check the free space and the permissions of the state directory.")),
-    LEDGER_LEASE_TAKEN(warning("orchestrator", "The orchestrator on {machine} is waiting for the lease", "Another orchestrator has the lease in the database.", "")),
-    LEDGER_DATABASE_FAILED(warning("orchestrator", "The orchestrator on {machine} cannot use the database", "The database cannot be used: {error}.", "Check that the database is running and reachable.")),
-    LEDGER_DATABASE_SLOW(warning("orchestrator", "The orchestrator on {machine} cannot use the database", "The database does not answer in time.", "Check the load on the database and the connection to it.")),
-    PROMETHEUS_QUERY_FAILED(warning("prometheus", "A Prometheus query from {machine} fails", "Prometheus has no value for {query}: {error}.", "Check the query, and make sure that Prometheus is running.")),
-    SCALING_FAILED(warning("orchestrator", "A machine of {group} could not be added or removed", "{error}.", "Check the machine at its provider.")),
-    SCALING_LOAD_UNKNOWN(warning("orchestrator", "The load of {group} is unknown", "No machine is removed, because {reason}.", "")),
-    SCALING_GROUP_ABANDONED(warning("orchestrator", "{group} still has a machine", "The group is no longer scaled, but {host} may still cost money.", "Remove the machine at its provider, or configure the group again.")),
-    SERVED_CERTIFICATES_INVALID(warning("certificates of", "{name} serves unsuitable certificates", "{findings}", "Run 'scrimp doctor' on that load balancer."));
+    PARENT_PORTS_EXHAUSTED(warning(
+            "parents",
+            "{machine} cannot announce everything to its parents",
+            "{application} is not announced in full, because parents.ports has no free port or the limit of"
+                    + " {limit} ports is reached.",
+            "Widen parents.ports, or move applications to another branch.")),
+    BRANCH_TOO_MANY_VERSIONS(warning(
+            "parents",
+            "{machine} cannot announce everything to its parents",
+            "{application} has more than {limit} versions, and the extra versions are not announced.",
+            "Stop the versions that are no longer needed.")),
+    BRANCH_PORTS_DIFFER(warning(
+            "parents",
+            "{machine} cannot announce everything to its parents",
+            "{application} has several listen ports, and only the routes of {port} are announced.",
+            "Give all its backends the same listen-port.")),
+    BRANCH_PATHS_DIFFER(warning(
+            "parents",
+            "{machine} cannot announce everything to its parents",
+            "{application} has different paths on its domains, and only some domains are announced.",
+            "Give all its backends the same domains and paths.")),
+    BRANCH_CLIENT_CA(warning(
+            "parents",
+            "{machine} cannot ask for client certificates",
+            "{application} has client-ca, but only the top of a tree can ask for a certificate. Clients that"
+                    + " connect through the parents get 503.",
+            "Set that filter at the top of the tree instead.")),
+    DATABASE_NOTIFICATIONS_LOST(warning(
+            "shared configuration",
+            "{machine} is polling the database",
+            "Notifications from the database do not arrive, so this load balancer pulls changes every"
+                    + " {seconds} s.",
+            "Look for a firewall or a connection pool between the load balancer and the database.")),
+    DATABASE_UNREACHABLE(warning(
+            "shared configuration",
+            "{machine} cannot use the database",
+            "The database cannot be used ({error}), so changes come from other load balancers.",
+            "Check the connection from this machine to the database.")),
+    DATABASE_DOWN(warning(
+            "shared configuration",
+            "{machine} cannot use the database",
+            "The database cannot be used ({error}), so this load balancer serves its last good copy.",
+            "Check that the database is running and reachable.")),
+    DATABASE_DOWN_WITHOUT_COPY(warning(
+            "shared configuration",
+            "{machine} cannot use the database",
+            "The database cannot be used ({error}). This load balancer has no copy, and runs without the"
+                    + " shared configuration.",
+            "Check that the database is running and reachable.")),
+    DATABASE_COPY_NOT_SAVED(warning(
+            "shared configuration",
+            "{machine} cannot save the shared configuration",
+            "The last good copy {file} cannot be written ({error}), so a start without the database would"
+                    + " miss changes.",
+            "Check the free space and the permissions of the state directory.")),
+    DATABASE_DOCUMENT_INVALID(warning(
+            "shared configuration",
+            "{machine} ignores a change in the database",
+            "Validation failed: {error}.",
+            "Correct the document in the database.")),
+    DATABASE_MORE_DOCUMENTS_INVALID(warning(
+            "shared configuration",
+            "{machine} ignores a change in the database",
+            "{count} more documents in the database are not valid.",
+            "Correct the listed documents to see the others.")),
+    SCALING_SUSPENDED(warning(
+            "orchestrator",
+            "The orchestrator on {machine} cannot scale",
+            "The master neither adds nor removes machines.",
+            "")),
+    SCALING_DOWN_SUSPENDED(warning(
+            "orchestrator", "The orchestrator on {machine} cannot scale down", "The master removes no machines.", "")),
+    ORCHESTRATOR_IN_MINORITY(warning(
+            "orchestrator",
+            "The orchestrator on {machine} has no majority",
+            "The orchestrator sees only {present} of {known} load balancers.",
+            "If the others are gone for good, send POST /api/v1/orchestrator/forget.")),
+    ORCHESTRATOR_PRIMARY_AWAY(warning(
+            "orchestrator",
+            "The primary orchestrator is away",
+            "The primary {primary} is away.",
+            "Start its orchestrator, or name another member in orchestrator.primary.")),
+    ORCHESTRATOR_PRIMARY_AMBIGUOUS(warning(
+            "orchestrator.primary",
+            "There are several primary orchestrators",
+            "{members} each consider themselves the primary, but only the master acts.",
+            "Give each host a unique name, and configure the same primary on all orchestrators.")),
+    LEDGER_MISSING(warning(
+            "orchestrator",
+            "The orchestrator on {machine} has no ledger",
+            "The orchestrator has no ledger of its own yet, and waits {seconds} s for machines that were"
+                    + " ordered earlier.",
+            "If there are none, send POST /api/v1/orchestrator/forget.")),
+    LEDGER_NOT_SAVED(warning(
+            "orchestrator",
+            "The orchestrator on {machine} cannot save its ledger",
+            "The ledger cannot be written to state-dir: {error}.",
+            "Check the free space and the permissions of the state directory.")),
+    LEDGER_LEASE_TAKEN(warning(
+            "orchestrator",
+            "The orchestrator on {machine} is waiting for the lease",
+            "Another orchestrator has the lease in the database.",
+            "")),
+    LEDGER_DATABASE_FAILED(warning(
+            "orchestrator",
+            "The orchestrator on {machine} cannot use the database",
+            "The database cannot be used: {error}.",
+            "Check that the database is running and reachable.")),
+    LEDGER_DATABASE_SLOW(warning(
+            "orchestrator",
+            "The orchestrator on {machine} cannot use the database",
+            "The database does not answer in time.",
+            "Check the load on the database and the connection to it.")),
+    PROMETHEUS_QUERY_FAILED(warning(
+            "prometheus",
+            "A Prometheus query from {machine} fails",
+            "Prometheus has no value for {query}: {error}.",
+            "Check the query, and make sure that Prometheus is running.")),
+    SCALING_FAILED(warning(
+            "orchestrator",
+            "A machine of {group} could not be added or removed",
+            "{error}.",
+            "Check the machine at its provider.")),
+    SCALING_LOAD_UNKNOWN(
+            warning("orchestrator", "The load of {group} is unknown", "No machine is removed, because {reason}.", "")),
+    SCALING_GROUP_ABANDONED(warning(
+            "orchestrator",
+            "{group} still has a machine",
+            "The group is no longer scaled, but {host} may still cost money.",
+            "Remove the machine at its provider, or configure the group again.")),
+    SERVED_CERTIFICATES_INVALID(warning(
+            "certificates of",
+            "{name} serves unsuitable certificates",
+            "{findings}",
+            "Run 'scrimp doctor' on that load balancer."));
 
     private final Definition definition;
 

@@ -53,8 +53,10 @@ class DoctorCommandTest {
 
             assertThat(out.toString())
                     .contains("No process answers at 127.0.0.1:" + free, "Start it with 'scrimp lb'")
-                    .contains("Port " + other.getLocalPort() + " is not available", "for members, but is in use by java (process "
-                            + ProcessHandle.current().pid() + ")");
+                    .contains(
+                            "Port " + other.getLocalPort() + " is not available",
+                            "for members, but is in use by java (process "
+                                    + ProcessHandle.current().pid() + ")");
         }
     }
 

@@ -115,6 +115,10 @@ class ConsoleIT {
                         .asText()
                         .toLowerCase(Locale.ROOT)
                         .split("\\W+", 0));
+        assertThat(problem.at("/causes/0/code").asText()).isEqualTo("last-endpoint-drained");
+        assertThat(browser.text("#cause"))
+                .startsWith(problem.at("/causes/0/message").asText())
+                .contains("To fix it: Put it back into service");
         browser.picture("broken");
 
         cluster.send("DELETE", "config/applications/gone", "");
@@ -349,11 +353,11 @@ class ConsoleIT {
                 return import('/console/events.js').then(({ story }) => story([
                   ['problem-began', 'application blog', 'operators took all its endpoints out of service'],
                   ['application-lost', 'application blog', 'has no endpoint left'],
-                  ['endpoint-draining', 'application shop', '10.0.0.1:81 on web-1-0a1b2c3d is draining'],
-                  ['endpoint-draining', 'application blog', '10.0.0.1:80 on web-1-0a1b2c3d is draining'],
-                  ['endpoint-ejected', 'application wiki', '10.0.0.2:80 on web-2 is ejected'],
-                  ['configuration-changed', 'members/web-1', 'changed by alice'],
-                ].map(([kind, object, message]) => ({ kind, object, message, time: '2026-05-01T12:00:00Z' })))
+                  ['endpoint-draining', 'application shop', 'web-1:81 is draining', 'shop', 'web-1'],
+                  ['endpoint-draining', 'application blog', 'web-1:80 is draining', 'blog', 'web-1'],
+                  ['endpoint-ejected', 'application wiki', 'web-2:80 is ejected', 'wiki', 'web-2'],
+                  ['configuration-changed', 'members/web-1', 'changed by alice', undefined, 'web-1'],
+                ].map(([kind, object, message, application, machine]) => ({ kind, object, message, application, machine, time: '2026-05-01T12:00:00Z' })))
                   .map(line => `${line.event.kind} ${line.effects.length}`).join());""";
 
         assertThat(browser.run(judge)).isEqualTo("application-lost 1,endpoint-ejected 0,configuration-changed 2");

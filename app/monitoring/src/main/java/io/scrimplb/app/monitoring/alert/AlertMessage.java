@@ -1,6 +1,5 @@
 package io.scrimplb.app.monitoring.alert;
 
-import io.scrimplb.app.core.process.Problem;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -11,7 +10,7 @@ import java.util.Optional;
  * @param ended empty if it goes on
  * @param outcome why it ended
  */
-record AlertMessage(Finding finding, Instant began, Optional<Instant> ended, Outcome outcome) {
+record AlertMessage(TrackedProblem tracked, Instant began, Optional<Instant> ended, Outcome outcome) {
     enum Outcome {
         SOLVED,
         /** Another problem has the same summary, such as the next mistake in a file. */
@@ -22,35 +21,34 @@ record AlertMessage(Finding finding, Instant began, Optional<Instant> ended, Out
         UNKNOWN
     }
 
-    AlertMessage(Finding finding, Instant began, Optional<Instant> ended) {
-        this(finding, began, ended, Outcome.SOLVED);
+    AlertMessage(TrackedProblem tracked, Instant began, Optional<Instant> ended) {
+        this(tracked, began, ended, Outcome.SOLVED);
     }
 
     /** The same end, for another reason. */
     AlertMessage as(Outcome other) {
-        return new AlertMessage(finding, began, ended, other);
+        return new AlertMessage(tracked, began, ended, other);
     }
 
     /** What happened, in a few words. */
     String title() {
         return switch (outcome) {
-            case SOLVED -> (ended.isPresent() ? "Solved: " : "") + finding.summary();
-            case MAINTENANCE -> finding.object() + " is in maintenance";
-            case CHANGED -> "Changed: " + finding.summary();
-            case UNKNOWN -> "No longer watched: " + finding.summary();
+            case SOLVED ->
+                (ended.isPresent() ? "Solved: " : "") + tracked.problem().summary();
+            case MAINTENANCE -> tracked.problem().object() + " is in maintenance";
+            case CHANGED -> "Changed: " + tracked.problem().summary();
+            case UNKNOWN -> "No longer watched: " + tracked.problem().summary();
         };
     }
 
     /** One sentence for people. */
     String text() {
         return switch (outcome) {
-            case SOLVED ->
-                ended.isPresent() || finding.message().isEmpty()
-                        ? title()
-                        : Problem.sentence(finding.summary(), finding.message(), "");
-            case MAINTENANCE -> title() + " now. If it is still in trouble after that, you hear of it again";
+            case SOLVED -> ended.isPresent() ? title() : tracked.problem().sentence();
+            case MAINTENANCE -> title() + " now. You will get another alert if the problem persists afterwards";
             case CHANGED -> title() + ". One cause is gone, but 'scrimp status' shows another";
-            case UNKNOWN -> title() + ". Only " + finding.reporter() + " can tell whether it is solved, and it is away";
+            case UNKNOWN ->
+                title() + ". Only " + tracked.problem().reporter() + " can tell whether it is solved, and it is away";
         };
     }
 }

@@ -160,7 +160,7 @@ public final class Alerts implements AutoCloseable {
             restore(view, now);
         }
         Reporters reporters = Reporters.of(view, settled.get().members());
-        List<Finding> found = problemIncidents.find(
+        List<TrackedProblem> found = problemIncidents.find(
                 view.self(),
                 settled.get().problems(),
                 ProblemIncidents.tenants(settled.get()),
@@ -175,7 +175,7 @@ public final class Alerts implements AutoCloseable {
                 .toList());
         for (AlertMessage due :
                 table.update(view.self().id(), found, others(view, now), reporters, settings.after(), now)) {
-            boolean silenced = due.ended().isPresent() && isInMaintenance(due.finding(), now);
+            boolean silenced = due.ended().isPresent() && isInMaintenance(due.tracked(), now);
             AlertMessage message = silenced ? due.as(AlertMessage.Outcome.MAINTENANCE) : due;
             LOG.warn("{}", message.text());
             queues.values().forEach(queue -> queue.add(message));
@@ -201,7 +201,7 @@ public final class Alerts implements AutoCloseable {
         String text = SharedIncident.write(incidents.stream()
                 .filter(incident -> incident.state() == SharedIncident.State.TOLD)
                 .map(incident -> new SharedIncident(
-                        incident.finding(), incident.state(), true, incident.since(), incident.over()))
+                        incident.tracked(), incident.state(), true, incident.since(), incident.over()))
                 .toList());
         if (!text.equals(saved)) {
             saved = text;
@@ -209,11 +209,11 @@ public final class Alerts implements AutoCloseable {
         }
     }
 
-    private boolean isInMaintenance(Finding finding, Instant now) {
-        return switch (finding.kind()) {
+    private boolean isInMaintenance(TrackedProblem tracked, Instant now) {
+        return switch (tracked.kind()) {
             case APPLICATION_LOST ->
-                shared.get().application(finding.subject()).maintenance(now).isPresent();
-            case LOAD_BALANCER_LOST -> shared.get().member(finding.subject(), finding.subject()) != AdminState.ENABLED;
+                shared.get().application(tracked.subject()).maintenance(now).isPresent();
+            case LOAD_BALANCER_LOST -> shared.get().member(tracked.subject(), tracked.subject()) != AdminState.ENABLED;
             case CERTIFICATE_NOT_RENEWED, PROBLEM -> false;
         };
     }
@@ -254,7 +254,7 @@ public final class Alerts implements AutoCloseable {
         Map.copyOf(received).forEach((id, message) -> {
             Map<String, SharedIncident> incidents = new HashMap<>();
             message.incidents()
-                    .forEach(incident -> incidents.put(incident.finding().key(), incident));
+                    .forEach(incident -> incidents.put(incident.tracked().key(), incident));
             boolean gone = !id.equals(PREDECESSOR) && !view.isAlive(id);
             if (gone || now.isAfter(message.at().plus(MESSAGE_LIFETIME))) {
                 incidents.values().removeIf(incident -> incident.state() != SharedIncident.State.TOLD);

@@ -24,7 +24,7 @@ final class Incident {
     static final Duration RETURN_GRACE = Duration.ofSeconds(15);
 
     private final String self;
-    private Finding finding;
+    private TrackedProblem tracked;
     private State state = State.NONE;
     private boolean seen;
     /** Whether this load balancer speaks for all that know the incident. */
@@ -37,9 +37,9 @@ final class Incident {
     private Instant ended = Instant.EPOCH;
 
     /** @param self id of this load balancer */
-    Incident(String self, Finding finding) {
+    Incident(String self, TrackedProblem tracked) {
         this.self = self;
-        this.finding = finding;
+        this.tracked = tracked;
     }
 
     /**
@@ -51,19 +51,19 @@ final class Incident {
      * @return what has to be reported
      */
     Optional<AlertMessage> update(
-            @Nullable Finding found,
+            @Nullable TrackedProblem found,
             Map<String, SharedIncident> others,
             Reporters reporters,
             Duration after,
             Instant now) {
         seen = found != null;
         if (found != null) {
-            finding = found;
+            tracked = found;
         }
         if (seen || others.values().stream().anyMatch(SharedIncident::seen)) {
             lastSeen = now;
             reporterAway = Instant.EPOCH;
-        } else if (reporters.isAway(finding)) {
+        } else if (reporters.isAway(tracked)) {
             reporterAway = now;
         }
         others.values().forEach(other -> merge(other, now));
@@ -79,13 +79,13 @@ final class Incident {
                 && others.values().stream().noneMatch(other -> other.state() == State.TELLING)
                 && isFirst(others, other -> other.state() == State.PENDING)) {
             state = State.TELLING;
-            return Optional.of(new AlertMessage(finding, since, Optional.empty()));
+            return Optional.of(new AlertMessage(tracked, since, Optional.empty()));
         }
         boolean unknown = now.isBefore(reporterAway.plus(RETURN_GRACE));
         Duration wait = after.dividedBy(2).plus(unknown ? AWAY_LIMIT : Duration.ZERO);
         if (isOpen(state) && !now.isBefore(lastSeen.plus(wait)) && isFirst(others, Incident::isOpen)) {
             AlertMessage message = new AlertMessage(
-                    finding,
+                    tracked,
                     since,
                     Optional.of(now),
                     unknown ? AlertMessage.Outcome.UNKNOWN : AlertMessage.Outcome.SOLVED);
@@ -138,7 +138,7 @@ final class Incident {
     /** The begin, for a webhook that was added later; empty if it is not open, or if another load balancer reports it. */
     Optional<AlertMessage> begin() {
         return isOpen(state) && responsible
-                ? Optional.of(new AlertMessage(finding, since, Optional.empty()))
+                ? Optional.of(new AlertMessage(tracked, since, Optional.empty()))
                 : Optional.empty();
     }
 
@@ -154,6 +154,6 @@ final class Incident {
     }
 
     SharedIncident shared() {
-        return new SharedIncident(finding, state, seen, since, over);
+        return new SharedIncident(tracked, state, seen, since, over);
     }
 }

@@ -17,27 +17,27 @@ final class IncidentTable {
      *
      * @param self id of this load balancer
      * @param found what this load balancer sees
-     * @param others what the others said last, by their ids and by {@link Finding#key}
+     * @param others what the others said last, by their ids and by {@link TrackedProblem#key}
      * @param after see {@link Incident#update}
      * @return what this load balancer has to report
      */
     List<AlertMessage> update(
             String self,
-            List<Finding> found,
+            List<TrackedProblem> found,
             Map<String, Map<String, SharedIncident>> others,
             Reporters reporters,
             Duration after,
             Instant now) {
-        Map<String, Finding> present = new HashMap<>();
-        for (Finding finding : found) {
-            present.put(finding.key(), finding);
-            incidents.computeIfAbsent(finding.key(), key -> new Incident(self, finding));
+        Map<String, TrackedProblem> present = new HashMap<>();
+        for (TrackedProblem tracked : found) {
+            present.put(tracked.key(), tracked);
+            incidents.computeIfAbsent(tracked.key(), key -> new Incident(self, tracked));
         }
         Map<String, Map<String, SharedIncident>> remote = new HashMap<>();
         others.forEach((id, table) -> table.forEach((key, incident) -> {
             remote.computeIfAbsent(key, first -> new HashMap<>()).put(id, incident);
             if (incident.state() == SharedIncident.State.TOLD) {
-                incidents.computeIfAbsent(key, first -> new Incident(self, incident.finding()));
+                incidents.computeIfAbsent(key, first -> new Incident(self, incident.tracked()));
             }
         }));
         List<AlertMessage> messages = new ArrayList<>();
@@ -50,11 +50,13 @@ final class IncidentTable {
     }
 
     /** Whether the summary of a solved incident is still true. */
-    private static boolean goesOn(AlertMessage message, List<Finding> found) {
+    private static boolean goesOn(AlertMessage message, List<TrackedProblem> found) {
         return message.ended().isPresent()
                 && message.outcome() == AlertMessage.Outcome.SOLVED
                 && found.stream()
-                        .anyMatch(one -> one.summary().equals(message.finding().summary()));
+                        .anyMatch(other -> other.problem()
+                                .summary()
+                                .equals(message.tracked().problem().summary()));
     }
 
     /** The begin of each open incident for which this load balancer speaks. */
@@ -66,7 +68,7 @@ final class IncidentTable {
 
     /** A webhook has accepted a message. */
     void delivered(AlertMessage message) {
-        Incident incident = incidents.get(message.finding().key());
+        Incident incident = incidents.get(message.tracked().key());
         if (incident != null) {
             incident.delivered(message);
         }

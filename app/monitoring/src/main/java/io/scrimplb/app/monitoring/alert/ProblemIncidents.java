@@ -2,6 +2,7 @@ package io.scrimplb.app.monitoring.alert;
 
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
@@ -61,7 +62,12 @@ final class ProblemIncidents {
      * @param hold how long it stays open after its problem has gone
      */
     private record Episode(
-            Finding finding, Optional<Subject> quota, Instant since, Instant lastSeen, boolean firing, Duration hold) {}
+            TrackedProblem tracked,
+            Optional<Subject> quota,
+            Instant since,
+            Instant lastSeen,
+            boolean firing,
+            Duration hold) {}
 
     /** By the key of the finding. */
     private final Map<String, Episode> open = new HashMap<>();
@@ -73,7 +79,7 @@ final class ProblemIncidents {
      * @param tenants as {@link #tenants}
      * @param after see {@link Incident#update}
      */
-    List<Finding> find(
+    List<TrackedProblem> find(
             Member self,
             List<Problem> problems,
             Function<Subject, String> tenants,
@@ -84,30 +90,26 @@ final class ProblemIncidents {
         Map<String, List<Problem>> groups = new LinkedHashMap<>();
         problems.stream()
                 .filter(problem -> !problem.subject().kind().equals(CLUSTER))
-                .forEach(
-                        problem -> groups.computeIfAbsent(finding(self, problem).key(), key -> new ArrayList<>())
-                                .add(problem));
+                .forEach(problem -> groups.computeIfAbsent(track(self, problem).key(), key -> new ArrayList<>())
+                        .add(problem));
         Map<Subject, Integer> used = new HashMap<>();
         Stream.concat(open.values().stream(), ended.stream())
                 .forEach(one -> one.quota().ifPresent(quota -> used.merge(quota, 1, Integer::sum)));
-        Map<String, Finding> present = new LinkedHashMap<>();
+        Map<String, TrackedProblem> present = new LinkedHashMap<>();
         for (List<Problem> group : groups.values()) {
-            Finding finding = finding(self, group.get(0))
-                    .with(group.stream()
-                            .limit(MAX_MESSAGES)
-                            .map(Problem::details)
-                            .collect(Collectors.joining(" ")))
+            TrackedProblem tracked = track(self, group.get(0))
+                    .withTexts(join(group, Problem::message), join(group, Problem::hint))
                     .from(reporters.backend(group.get(0)));
-            Episode episode = open.get(finding.key());
+            Episode episode = open.get(tracked.key());
             if (episode == null) {
-                episode = begin(finding, group.get(0).subject(), tenants, used, after, now);
-                finding = episode.finding();
+                episode = begin(tracked, group.get(0).subject(), tenants, used, after, now);
+                tracked = episode.tracked();
             }
-            present.put(finding.key(), finding);
+            present.put(tracked.key(), tracked);
             open.put(
-                    finding.key(),
+                    tracked.key(),
                     new Episode(
-                            finding,
+                            tracked,
                             episode.quota(),
                             episode.since(),
                             now,
@@ -121,7 +123,7 @@ final class ProblemIncidents {
             if (!episode.firing()) {
                 open.remove(key);
             } else if (now.isBefore(episode.lastSeen().plus(episode.hold()))) {
-                present.put(key, episode.finding());
+                present.put(key, episode.tracked());
             } else if (!now.isBefore(episode.lastSeen().plus(episode.hold()).plus(after.dividedBy(2)))) {
                 open.remove(key);
                 ended.add(episode);
@@ -132,7 +134,7 @@ final class ProblemIncidents {
 
     /** A new episode, or the one for all that is beyond the quota. */
     private Episode begin(
-            Finding finding,
+            TrackedProblem tracked,
             Subject subject,
             Function<Subject, String> tenants,
             Map<Subject, Integer> used,
@@ -141,31 +143,40 @@ final class ProblemIncidents {
         Instant since = now.truncatedTo(ChronoUnit.MILLIS);
         String tenant = tenants.apply(subject);
         Optional<Subject> quota = Optional.of(new Subject(subject.kind(), overflow(tenant)))
-                .filter(any -> !tenant.isEmpty() || finding.kind() != IncidentKind.APPLICATION_LOST);
+                .filter(any -> !tenant.isEmpty() || tracked.kind() != IncidentKind.APPLICATION_LOST);
         if (quota.isPresent()
                 && used.merge(quota.get(), 1, Integer::sum) > (tenant.isEmpty() ? OPERATOR_QUOTA : QUOTA)) {
             String object = quota.get().toString();
-            Finding others = new Finding(
+            TrackedProblem others = new TrackedProblem(
                     IncidentKind.PROBLEM,
                     object,
-                    object,
-                    finding.severity(),
-                    object + " has too many problems for an alert each",
-                    "scrimp status lists them");
+                    MonitoringProblem.TOO_MANY_ALERTS
+                            .of(object)
+                            .withSubject(quota.get())
+                            .withSeverity(tracked.problem().severity()));
             // It has no quota, so it must not come and go.
             return open.getOrDefault(
                     others.key(), new Episode(others, Optional.empty(), since, now, false, QUOTA_PERIOD));
         }
         Duration hold = Duration.ZERO;
         for (Episode earlier : ended) {
-            if (earlier.finding().key().equals(finding.key()) && hold.compareTo(QUOTA_PERIOD.dividedBy(DAMPING)) < 0) {
+            if (earlier.tracked().key().equals(tracked.key()) && hold.compareTo(QUOTA_PERIOD.dividedBy(DAMPING)) < 0) {
                 hold = (hold.isZero() ? after : hold).multipliedBy(DAMPING);
             }
         }
-        return new Episode(finding, quota, since, now, false, hold);
+        return new Episode(tracked, quota, since, now, false, hold);
     }
 
-    private static Finding finding(Member self, Problem problem) {
+    private static String join(List<Problem> group, Function<Problem, String> text) {
+        return group.stream()
+                .limit(MAX_MESSAGES)
+                .map(text)
+                .filter(sentence -> !sentence.isEmpty())
+                .distinct()
+                .collect(Collectors.joining(" "));
+    }
+
+    private static TrackedProblem track(Member self, Problem problem) {
         IncidentKind kind = IncidentKind.of(problem);
         Subject subject = problem.subject();
         // The address tells two hosts of one name apart, and unlike the member's id it outlives a restart.
@@ -175,13 +186,8 @@ final class ProblemIncidents {
         String condition = (problem.state() + ' ' + problem.key()).strip();
         String detail =
                 condition.isEmpty() ? Integer.toHexString(problem.summary().hashCode()) : condition;
-        return new Finding(
-                kind,
-                kind == IncidentKind.PROBLEM ? place + " " + detail : subject.name(),
-                problem.object(),
-                problem.severity(),
-                problem.summary(),
-                problem.message());
+        return new TrackedProblem(
+                kind, kind == IncidentKind.PROBLEM ? place + " " + detail : subject.name(), problem.withReporter(""));
     }
 
     /** The name of the subject that stands for those beyond an owner's quota. */

@@ -47,7 +47,8 @@ record Reporters(Map<String, String> backends, Set<String> present) {
         return backends.getOrDefault(problem.reporter(), "");
     }
 
-    boolean isAway(Finding finding) {
-        return !finding.reporter().isEmpty() && !present.contains(finding.reporter());
+    boolean isAway(TrackedProblem tracked) {
+        return !tracked.problem().reporter().isEmpty()
+                && !present.contains(tracked.problem().reporter());
     }
 }

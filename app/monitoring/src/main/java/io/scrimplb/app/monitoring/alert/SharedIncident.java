@@ -1,8 +1,9 @@
 package io.scrimplb.app.monitoring.alert;
 
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.ProblemCode;
 import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonBindingException;
 import java.time.Instant;
@@ -13,12 +14,12 @@ import java.util.Map;
 /**
  * The state of an incident, as load balancers exchange it.
  *
- * @param finding its message is dropped
+ * @param tracked its message is dropped
  * @param seen whether that load balancer sees it now
  * @param since when it began
  * @param over the beginning of the last such incident whose end was reported; {@link Instant#EPOCH} if there is none
  */
-record SharedIncident(@JsonUnwrapped Finding finding, State state, boolean seen, Instant since, Instant over) {
+record SharedIncident(TrackedProblem tracked, State state, boolean seen, Instant since, Instant over) {
     /** Further incidents are left out, and may then be reported by several load balancers. */
     private static final int MAX_MESSAGE_CHARS = 60_000;
 
@@ -42,20 +43,58 @@ record SharedIncident(@JsonUnwrapped Finding finding, State state, boolean seen,
         TOLD
     }
 
-    SharedIncident {
-        finding = finding.with("");
+    /** A line of a message or of the file of open incidents. */
+    private record Line(
+            IncidentKind kind,
+            String subject,
+            String object,
+            Problem.Severity severity,
+            String summary,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) String code,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) String reporter,
+            State state,
+            boolean seen,
+            Instant since,
+            Instant over) {
+        static Line of(SharedIncident incident) {
+            TrackedProblem tracked = incident.tracked();
+            Problem problem = tracked.problem();
+            return new Line(
+                    tracked.kind(),
+                    tracked.subject(),
+                    problem.object(),
+                    problem.severity(),
+                    problem.summary(),
+                    problem.code().id(),
+                    problem.reporter(),
+                    incident.state(),
+                    incident.seen(),
+                    incident.since(),
+                    incident.over());
+        }
+
+        SharedIncident toIncident() {
+            Problem problem = new ProblemCode.Received(code, severity, object, "")
+                    .of(summary, "", "")
+                    .withReporter(reporter);
+            return new SharedIncident(new TrackedProblem(kind, subject, problem), state, seen, since, over);
+        }
     }
 
-    /** See {@link Finding#from}. */
+    SharedIncident {
+        tracked = tracked.withTexts("", "");
+    }
+
+    /** See {@link TrackedProblem#from}. */
     SharedIncident from(String member) {
-        return new SharedIncident(finding.from(member), state, seen, since, over);
+        return new SharedIncident(tracked.from(member), state, seen, since, over);
     }
 
     /** Writes a message: one JSON object a line. */
     static String write(Collection<SharedIncident> incidents) {
         StringBuilder message = new StringBuilder();
         for (SharedIncident incident : incidents) {
-            String line = BINDING.toText(incident);
+            String line = BINDING.toText(Line.of(incident));
             if (message.length() + line.length() < MAX_MESSAGE_CHARS) {
                 message.append(line).append('\n');
             }
@@ -73,8 +112,8 @@ record SharedIncident(@JsonUnwrapped Finding finding, State state, boolean seen,
         Map<String, SharedIncident> incidents = new HashMap<>();
         for (String line : message.lines().toList()) {
             try {
-                SharedIncident incident = BINDING.fromText(line, SharedIncident.class);
-                incidents.put(incident.finding().key(), incident);
+                SharedIncident incident = BINDING.fromText(line, Line.class).toIncident();
+                incidents.put(incident.tracked().key(), incident);
             } catch (JsonBindingException e) {
                 if (!e.field().equals("kind")) {
                     throw e;

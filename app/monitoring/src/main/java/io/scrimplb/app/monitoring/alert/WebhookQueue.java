@@ -94,7 +94,7 @@ final class WebhookQueue {
     }
 
     private static boolean isSameIncident(AlertMessage one, AlertMessage other) {
-        return one.finding().key().equals(other.finding().key());
+        return one.tracked().key().equals(other.tracked().key());
     }
 
     private void sendNext() {

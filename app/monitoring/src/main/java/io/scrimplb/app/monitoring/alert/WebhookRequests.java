@@ -30,12 +30,14 @@ final class WebhookRequests {
 
     private static HttpRequest json(HttpRequest.Builder request, AlertMessage message, String sender) {
         ObjectNode body = JSON.createObjectNode();
-        body.put("id", message.finding().key());
-        body.put("kind", message.finding().kind().label());
+        body.put("id", message.tracked().key());
+        body.put("kind", message.tracked().kind().label());
         body.put("state", message.ended().isPresent() ? "ended" : "began");
-        body.put("object", message.finding().object());
-        body.put("severity", message.finding().severity().label());
-        body.put("summary", message.finding().summary());
+        body.put("object", message.tracked().problem().object());
+        body.put("severity", message.tracked().problem().severity().label());
+        body.put("summary", message.tracked().problem().summary());
+        body.put("code", message.tracked().problem().code().id());
+        body.put("hint", message.tracked().problem().hint());
         body.put("text", message.text());
         body.put("began", message.began().toString());
         message.ended()
@@ -53,7 +55,7 @@ final class WebhookRequests {
         return request.header("Title", ascii(message.title()))
                 .header(
                         "Priority",
-                        over || message.finding().severity() == Problem.Severity.WARNING ? "default" : "high")
+                        over || message.tracked().problem().severity() == Problem.Severity.WARNING ? "default" : "high")
                 .header(
                         "Tags",
                         switch (message.outcome()) {

@@ -13,7 +13,11 @@ public enum DoctorFinding implements ProblemCode {
     CHECK_FAILED(unknown("doctor", "The check failed: {error}.", "")),
     CHECK_INTERRUPTED(unknown("doctor", "The check was interrupted.", "")),
     FINDINGS_OMITTED(unknown("doctor", "{count} more findings are not shown.", "")),
-    PROCESS_NOT_RUNNING(error("process", "Scrimp is not running", "No process answers at {addresses}, so only offline checks were run.", "Start it with '{command}', or pass its address with --admin-address.")),
+    PROCESS_NOT_RUNNING(error(
+            "process",
+            "Scrimp is not running",
+            "No process answers at {addresses}, so only offline checks were run.",
+            "Start it with '{command}', or pass its address with --admin-address.")),
     CONFIGURATION_VALID(passed("configuration", "{file} is valid.")),
     CONFIGURATION_DEFAULT(passed("configuration", "There is no configuration file, so the defaults apply.")),
     CONFIGURATION_ERROR(error("configuration", "The configuration has an error", "{error}.", "")),
@@ -21,82 +25,217 @@ public enum DoctorFinding implements ProblemCode {
     SINGLE_MACHINE(passed("machines", "Scrimp runs on this machine only.")),
     CLUSTER_MEMBERS(passed("cluster", "The cluster has {balancers} and {backends}.")),
     BACKEND_JOINED(passed("machines", "This backend has joined {balancers}.")),
-    BACKEND_NOT_JOINED(error("machines", "This backend has found no load balancer", "Its applications get no requests.", "Start a load balancer, or correct --join or the seed provider.")),
+    BACKEND_NOT_JOINED(error(
+            "machines",
+            "This backend has found no load balancer",
+            "Its applications get no requests.",
+            "Start a load balancer, or correct --join or the seed provider.")),
     PORTS_FREE(passed("ports", "These ports are free: {ports}.")),
-    PORT_OCCUPIED(error("ports", "Port {port} is not available", "It is needed for {purpose}, but is in use by {program}.", "Stop that program, or choose another port.")),
-    PORT_PRIVILEGED(error("ports", "Port {port} is not available", "It is needed for {purpose}, but this user is not allowed to bind it.", "Run Scrimp as root, or set 'sysctl net.ipv4.ip_unprivileged_port_start={number}'.")),
+    PORT_OCCUPIED(error(
+            "ports",
+            "Port {port} is not available",
+            "It is needed for {purpose}, but is in use by {program}.",
+            "Stop that program, or choose another port.")),
+    PORT_PRIVILEGED(error(
+            "ports",
+            "Port {port} is not available",
+            "It is needed for {purpose}, but this user is not allowed to bind it.",
+            "Run Scrimp as root, or set 'sysctl net.ipv4.ip_unprivileged_port_start={number}'.")),
     PORTS_REACHABLE(passed("ports", "{peer} can reach {ports}.")),
-    PORTS_NOT_VERIFIED(unknown("ports", "This machine listens on {ports}. A firewall in front of it can be detected only by another load"
- + " balancer.", "")),
-    UDP_PORTS_NOT_VERIFIED(unknown("ports", "This machine listens on UDP {ports}.", "Allow UDP in the firewalls of this machine and its network, and test with a real client.")),
+    PORTS_NOT_VERIFIED(unknown(
+            "ports",
+            "This machine listens on {ports}. A firewall in front of it can be detected only by another load"
+                    + " balancer.",
+            "")),
+    UDP_PORTS_NOT_VERIFIED(unknown(
+            "ports",
+            "This machine listens on UDP {ports}.",
+            "Allow UDP in the firewalls of this machine and its network, and test with a real client.")),
     PEER_NOT_RESPONDING(unknown("ports", "{peer} does not answer, so it is unknown which ports it can reach.", "")),
-    PORTS_FILTERED(error("ports", "{peer} cannot reach {ports}", "This machine is listening, but connection attempts time out.", "Allow this TCP traffic in the firewalls of this machine and its network.")),
-    PORTS_REJECTED(error("ports", "{peer} cannot reach {ports}", "This machine is listening, but the connection is rejected.", "Allow this TCP traffic in the firewalls of this machine and its network.")),
+    PORTS_FILTERED(error(
+            "ports",
+            "{peer} cannot reach {ports}",
+            "This machine is listening, but connection attempts time out.",
+            "Allow this TCP traffic in the firewalls of this machine and its network.")),
+    PORTS_REJECTED(error(
+            "ports",
+            "{peer} cannot reach {ports}",
+            "This machine is listening, but the connection is rejected.",
+            "Allow this TCP traffic in the firewalls of this machine and its network.")),
     HTTP3_REACHABLE(passed("ports", "UDP port {port} (HTTP/3) is open, and {peer} reaches it.")),
-    HTTP3_IN_USE(passed("ports", "UDP port {port} (HTTP/3) is open, and clients from the Internet have reached it since startup.")),
-    HTTP3_NOT_VERIFIED(unknown("ports", "UDP port {port} (HTTP/3) is open here, but no client from the Internet has reached it since"
- + " startup.", "If this remains so after browsers have visited, allow UDP to this port in the firewalls of this"
- + " machine and its network.")),
-    HTTP3_BLOCKED(warning("ports", "{peer} cannot reach UDP port {port} (HTTP/3)", "The port is open on this machine, but clients may have to fall back to TCP.", "Allow UDP to this port in the firewalls of this machine and its network.")),
+    HTTP3_IN_USE(passed(
+            "ports", "UDP port {port} (HTTP/3) is open, and clients from the Internet have reached it since startup.")),
+    HTTP3_NOT_VERIFIED(unknown(
+            "ports",
+            "UDP port {port} (HTTP/3) is open here, but no client from the Internet has reached it since" + " startup.",
+            "If this remains so after browsers have visited, allow UDP to this port in the firewalls of this"
+                    + " machine and its network.")),
+    HTTP3_BLOCKED(warning(
+            "ports",
+            "{peer} cannot reach UDP port {port} (HTTP/3)",
+            "The port is open on this machine, but clients may have to fall back to TCP.",
+            "Allow UDP to this port in the firewalls of this machine and its network.")),
     CLOCKS_AGREE(passed("clock", "The clock agrees with that of {peer}.")),
     CLOCK_NOT_VERIFIED(unknown("clock", "There is no other load balancer to compare the time with.", "")),
-    CLOCKS_DIFFER(error("clock", "The clock of {peer} is {seconds} s {direction} this machine's clock", "Certificates, tokens and configuration changes may take effect too early or too late.", "Turn on NTP on both machines (timedatectl set-ntp true).")),
-    SEED_FROM_FUTURE(warning("clock", "The clocks differ", "The seed {seed} was written at {time}, but the time on this machine is only {now}.", "Turn on NTP on both machines (timedatectl set-ntp true).")),
+    CLOCKS_DIFFER(error(
+            "clock",
+            "The clock of {peer} is {seconds} s {direction} this machine's clock",
+            "Certificates, tokens and configuration changes may take effect too early or too late.",
+            "Turn on NTP on both machines (timedatectl set-ntp true).")),
+    SEED_FROM_FUTURE(warning(
+            "clock",
+            "The clocks differ",
+            "The seed {seed} was written at {time}, but the time on this machine is only {now}.",
+            "Turn on NTP on both machines (timedatectl set-ntp true).")),
     VERSIONS_AGREE(passed("versions", "{peer} runs the same version, {version}.")),
-    VERSIONS_DIFFER(warning("versions", "The load balancers run different versions", "{peer} runs version {other}, and this load balancer runs {version}.", "Upgrade the older one.")),
+    VERSIONS_DIFFER(warning(
+            "versions",
+            "The load balancers run different versions",
+            "{peer} runs version {other}, and this load balancer runs {version}.",
+            "Upgrade the older one.")),
     NO_SEEDS(passed("seeds", "No seeds are configured. Other machines can join with --join.")),
     SEEDS_REACHABLE(passed("seeds", "Every seed answers ({count} checked).")),
     SEED_PUBLISHED(passed("seeds", "The address of this load balancer was published at {location} {seconds} s ago.")),
-    SEED_NEVER_PUBLISHED(error("seeds", "The address of this load balancer is not published", "It has not been written to {location}: {error}.", "Check provider-config and the write access to the seed source.")),
-    SEED_NOT_RENEWED(error("seeds", "The published address of this load balancer is outdated", "It has not been renewed at {location} since {time}: {error}.", "Check provider-config and the write access to the seed source.")),
-    SEEDS_UNREADABLE(error("seeds", "New members cannot find the load balancers", "The seeds cannot be read: {error}.", "Check provider-config.")),
-    SOME_SEEDS_UNREACHABLE(warning("seeds", "Some seeds are unreachable", "No member answers at {addresses}.", "Start a load balancer at each address, or delete the address.")),
-    ALL_SEEDS_UNREACHABLE(error("seeds", "New members cannot join", "No member answers at {addresses}.", "Start a load balancer at that address, open the port in its firewall, or correct the address.")),
-    NO_APPLICATIONS(warning("applications", "There is no application yet", "The load balancer has nothing to serve.", "Run 'scrimp add NAME=PORT,DOMAIN', or start a backend on another machine.")),
-    NO_APPLICATIONS_OFFERED(warning("applications", "There is no application yet", "This backend has nothing to offer.", "Define an application with --app NAME=PORT, under applications in the configuration, or in a"
- + " file in apps.d.")),
+    SEED_NEVER_PUBLISHED(error(
+            "seeds",
+            "The address of this load balancer is not published",
+            "It has not been written to {location}: {error}.",
+            "Check provider-config and the write access to the seed source.")),
+    SEED_NOT_RENEWED(error(
+            "seeds",
+            "The published address of this load balancer is outdated",
+            "It has not been renewed at {location} since {time}: {error}.",
+            "Check provider-config and the write access to the seed source.")),
+    SEEDS_UNREADABLE(error(
+            "seeds",
+            "New members cannot find the load balancers",
+            "The seeds cannot be read: {error}.",
+            "Check provider-config.")),
+    SOME_SEEDS_UNREACHABLE(warning(
+            "seeds",
+            "Some seeds are unreachable",
+            "No member answers at {addresses}.",
+            "Start a load balancer at each address, or delete the address.")),
+    ALL_SEEDS_UNREACHABLE(error(
+            "seeds",
+            "New members cannot join",
+            "No member answers at {addresses}.",
+            "Start a load balancer at that address, open the port in its firewall, or correct the address.")),
+    NO_APPLICATIONS(warning(
+            "applications",
+            "There is no application yet",
+            "The load balancer has nothing to serve.",
+            "Run 'scrimp add NAME=PORT,DOMAIN', or start a backend on another machine.")),
+    NO_APPLICATIONS_OFFERED(warning(
+            "applications",
+            "There is no application yet",
+            "This backend has nothing to offer.",
+            "Define an application with --app NAME=PORT, under applications in the configuration, or in a"
+                    + " file in apps.d.")),
     APPLICATIONS_LISTENING(passed("applications", "{count} of {total} accept connections.")),
-    APPLICATIONS_LISTENING_OR_ASLEEP(passed("applications", "{count} of {total} accept connections, or will when they are needed.")),
+    APPLICATIONS_LISTENING_OR_ASLEEP(
+            passed("applications", "{count} of {total} accept connections, or will when they are needed.")),
     OFFERED_APPLICATIONS_LISTENING(passed("applications", "Connections are accepted by {applications}.")),
     APPLICATION_ASLEEP(passed("applications", "{application} is stopped on purpose and was not checked.")),
-    UDP_APPLICATIONS_NOT_VERIFIED(unknown("applications", "No problem is known for {applications}, but only a real client can tell whether a UDP"
- + " application answers.", "")),
-    ADVERTISED_PORT_CLOSED(error("applications", "{applications} cannot be reached", "Nothing accepts connections at {address}.", "Start the application, make it listen on that address and not only on 127.0.0.1, or set"
- + " advertise-address.")),
+    UDP_APPLICATIONS_NOT_VERIFIED(unknown(
+            "applications",
+            "No problem is known for {applications}, but only a real client can tell whether a UDP"
+                    + " application answers.",
+            "")),
+    ADVERTISED_PORT_CLOSED(error(
+            "applications",
+            "{applications} cannot be reached",
+            "Nothing accepts connections at {address}.",
+            "Start the application, make it listen on that address and not only on 127.0.0.1, or set"
+                    + " advertise-address.")),
     REQUESTS_NORMAL(passed("requests", "No application has a high error rate or is slower than usual.")),
-    REQUESTS_SLOW(warning("requests", "An application is slower than usual", "{measurement}.", "Check its log and the services that it depends on, such as a database.")),
-    AUTH_ENFORCED(passed("auth", "This load balancer found no way to bypass authentication. Run 'scrimp doctor' on the backends to"
- + " check their ports too.")),
-    AUTH_SHARED_ENDPOINT(warning("auth", "{application} can be reached without auth", "{other} has the same endpoint and does not require authentication.", "Give both the same auth, or merge them into one application and exempt paths with unless.")),
-    AUTH_PUBLIC_ENDPOINT(warning("auth", "{application} can be reached without auth", "It runs at the public address {address}, where clients can bypass the load balancer.", "Allow only the load balancers through its firewall, or use a tunnel.")),
-    AUTH_OPEN_PORT(warning("auth", "{application} can be reached without auth", "It listens at port {port} on all addresses of this machine, where clients can bypass the load"
- + " balancer.", "Make it listen only on the address that the load balancer uses, or close the port in the"
- + " firewall.")),
-    AUTH_CLEAR_TEXT(warning("auth", "Logins to {application} are not encrypted", "Passwords or session cookies are sent in clear text at port {port}.", "Use certificates, and remove plain-http and plain-ports.")),
+    REQUESTS_SLOW(warning(
+            "requests",
+            "An application is slower than usual",
+            "{measurement}.",
+            "Check its log and the services that it depends on, such as a database.")),
+    AUTH_ENFORCED(passed(
+            "auth",
+            "This load balancer found no way to bypass authentication. Run 'scrimp doctor' on the backends to"
+                    + " check their ports too.")),
+    AUTH_SHARED_ENDPOINT(warning(
+            "auth",
+            "{application} can be reached without auth",
+            "{other} has the same endpoint and does not require authentication.",
+            "Give both the same auth, or merge them into one application and exempt paths with unless.")),
+    AUTH_PUBLIC_ENDPOINT(warning(
+            "auth",
+            "{application} can be reached without auth",
+            "It runs at the public address {address}, where clients can bypass the load balancer.",
+            "Allow only the load balancers through its firewall, or use a tunnel.")),
+    AUTH_OPEN_PORT(warning(
+            "auth",
+            "{application} can be reached without auth",
+            "It listens at port {port} on all addresses of this machine, where clients can bypass the load"
+                    + " balancer.",
+            "Make it listen only on the address that the load balancer uses, or close the port in the" + " firewall.")),
+    AUTH_CLEAR_TEXT(warning(
+            "auth",
+            "Logins to {application} are not encrypted",
+            "Passwords or session cookies are sent in clear text at port {port}.",
+            "Use certificates, and remove plain-http and plain-ports.")),
     NO_CERTIFICATES(passed("certificates", "There are no certificates. All ports serve plain HTTP, TCP or UDP.")),
-    CERTIFICATES_VALID(passed("certificates", "All certificates are valid and cover all domains. The next to expire is {certificate}, in {days}"
- + " days.")),
+    CERTIFICATES_VALID(passed(
+            "certificates",
+            "All certificates are valid and cover all domains. The next to expire is {certificate}, in {days}"
+                    + " days.")),
     CERTIFICATE_FILES_VALID(passed("certificates", "The certificate files are readable and valid.")),
     CERTIFICATE_FILE_ERROR(error("certificates", "A certificate file cannot be used", "{error}.", "")),
     CERTIFICATE_FILE_WARNING(warning("certificates", "A certificate file needs attention", "{warning}.", "")),
     NO_DOMAINS(passed("dns", "No application has a domain.")),
     DNS_CORRECT(passed("dns", "DNS points to a load balancer for {domains}.")),
-    DNS_RECORD_MISSING(warning("dns", "A domain cannot be resolved", "DNS has no address for {domains}.", "Add a record that points to {address}.")),
-    DNS_POINTS_ELSEWHERE(warning("dns", "A domain points elsewhere", "DNS does not point to a load balancer for {domains}.", "Point the record to {address}, unless the current address is a proxy of yours.")),
-    DNS_NOT_VERIFIED(unknown("dns", "DNS cannot be verified for {domains}, because the load balancers know only their private"
- + " addresses.", "")),
+    DNS_RECORD_MISSING(warning(
+            "dns",
+            "A domain cannot be resolved",
+            "DNS has no address for {domains}.",
+            "Add a record that points to {address}.")),
+    DNS_POINTS_ELSEWHERE(warning(
+            "dns",
+            "A domain points elsewhere",
+            "DNS does not point to a load balancer for {domains}.",
+            "Point the record to {address}, unless the current address is a proxy of yours.")),
+    DNS_NOT_VERIFIED(unknown(
+            "dns",
+            "DNS cannot be verified for {domains}, because the load balancers know only their private" + " addresses.",
+            "")),
     DNS_TIMED_OUT(unknown("dns", "The name servers did not answer in time for some domains.", "")),
-    FILE_LIMIT_SUFFICIENT(passed("limits", "The process may open {limit} files, enough for {connections} connections.")),
+    FILE_LIMIT_SUFFICIENT(
+            passed("limits", "The process may open {limit} files, enough for {connections} connections.")),
     FILE_LIMIT_UNKNOWN(unknown("limits", "This system does not report its limit on open files.", "")),
-    FILE_LIMIT_LOW(warning("limits", "The limit on open files is too low", "The process may open {limit} files, too few for {connections} connections.", "Raise the limit (LimitNOFILE={needed} in the systemd unit, or ulimit -n), or lower"
- + " limits.connections.")),
-    FILE_LIMIT_NEAR(error("limits", "The process is running out of file descriptors", "{open} of {limit} files are open, and further connections will be refused.", "Raise the limit (LimitNOFILE={needed} in the systemd unit, or ulimit -n).")),
-    CONNECTION_LIMIT_NEAR(warning("limits", "The connection limit is nearly reached", "{open} of {limit} client connections are open.", "Raise limits.connections if the machine has memory to spare, or add a load balancer.")),
+    FILE_LIMIT_LOW(warning(
+            "limits",
+            "The limit on open files is too low",
+            "The process may open {limit} files, too few for {connections} connections.",
+            "Raise the limit (LimitNOFILE={needed} in the systemd unit, or ulimit -n), or lower"
+                    + " limits.connections.")),
+    FILE_LIMIT_NEAR(error(
+            "limits",
+            "The process is running out of file descriptors",
+            "{open} of {limit} files are open, and further connections will be refused.",
+            "Raise the limit (LimitNOFILE={needed} in the systemd unit, or ulimit -n).")),
+    CONNECTION_LIMIT_NEAR(warning(
+            "limits",
+            "The connection limit is nearly reached",
+            "{open} of {limit} client connections are open.",
+            "Raise limits.connections if the machine has memory to spare, or add a load balancer.")),
     HEAP_SUFFICIENT(passed("memory", "The heap has enough free space. Its limit is {limit} MB.")),
-    HEAP_NEARLY_FULL(warning("memory", "The heap is nearly full", "{used} of {limit} MB are in use after garbage collection.", "Give the JVM more memory (-Xmx), or lower limits.connections.")),
+    HEAP_NEARLY_FULL(warning(
+            "memory",
+            "The heap is nearly full",
+            "{used} of {limit} MB are in use after garbage collection.",
+            "Give the JVM more memory (-Xmx), or lower limits.connections.")),
     DISK_SUFFICIENT(passed("disk", "There is enough free disk space.")),
     DISK_NOT_VERIFIED(unknown("disk", "The free space at {path} cannot be determined: {error}.", "")),
-    DISK_NEARLY_FULL(warning("disk", "The disk is nearly full", "Only {free} MB are free at {path}, which holds {purpose}.", "Free some disk space.")),
+    DISK_NEARLY_FULL(warning(
+            "disk",
+            "The disk is nearly full",
+            "Only {free} MB are free at {path}, which holds {purpose}.",
+            "Free some disk space.")),
     NO_WEBHOOKS(passed("alerts", "No webhook is configured, so no alerts are sent.")),
     WEBHOOKS_WORKING(passed("alerts", "No webhook has refused an alert."));
 

@@ -7,12 +7,33 @@ import io.scrimplb.app.core.process.ProblemCode;
 
 /** The problems of the access log, of alerts, and of collecting the status. */
 public enum MonitoringProblem implements ProblemCode {
-    ACCESS_LOG_NOT_WRITTEN(warning("access log", "{machine} cannot write the access log", "{file} cannot be written ({error}), so log lines are being lost.", "Make sure that the directory exists, has free space and is writable by this user. Then run"
- + " 'scrimp reload'.")),
-    WEBHOOK_REFUSED(warning("webhook", "Alerts do not reach {name}", "The webhook refused an alert with {response}. The alert is not sent again.", "Check the url, format and token under alerts in the configuration.")),
-    WEBHOOK_UNAVAILABLE(warning("webhook", "Alerts do not reach {name}", "The webhook is not accepting alerts: {error}. Delivery will be retried.", "Check that the webhook is running and reachable.")),
-    TOO_MANY_ALERTS(warning("alerts", "{group} has too many problems for an alert each", "Further problems of this kind share this alert.", "Run 'scrimp status' to list them.")),
-    BALANCER_STATUS_MISSING(warning("load balancer", "{name} does not answer", "Its own problems are missing from this list.", "Check that the machine is running and not overloaded, and that its network works.").withCondition(Problem.AWAY));
+    ACCESS_LOG_NOT_WRITTEN(warning(
+            "access log",
+            "{machine} cannot write the access log",
+            "{file} cannot be written ({error}), so log lines are being lost.",
+            "Make sure that the directory exists, has free space and is writable by this user. Then run"
+                    + " 'scrimp reload'.")),
+    WEBHOOK_REFUSED(warning(
+            "webhook",
+            "Alerts do not reach {name}",
+            "The webhook refused an alert with {response}. The alert is not sent again.",
+            "Check the url, format and token under alerts in the configuration.")),
+    WEBHOOK_UNAVAILABLE(warning(
+            "webhook",
+            "Alerts do not reach {name}",
+            "The webhook is not accepting alerts: {error}. Delivery will be retried.",
+            "Check that the webhook is running and reachable.")),
+    TOO_MANY_ALERTS(warning(
+            "alerts",
+            "{group} has too many problems for an alert each",
+            "Further problems of this kind share this alert.",
+            "Run 'scrimp status' to list them.")),
+    BALANCER_STATUS_MISSING(warning(
+                    "load balancer",
+                    "{name} does not answer",
+                    "Its own problems are missing from this list.",
+                    "Check that the machine is running and not overloaded, and that its network works.")
+            .withCondition(Problem.AWAY));
 
     private final Definition definition;
 

@@ -9,10 +9,12 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.FigureText;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.TextTable;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
 import io.scrimplb.app.monitoring.report.RequestEntry;
+import io.scrimplb.app.monitoring.report.Status;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -27,7 +29,7 @@ final class ApplicationDetails {
     /** With the lists {@code applications}, {@code problems}, {@code routes} and {@code requests}, all only about this application. */
     private final ObjectNode all;
 
-    private final StatusView view;
+    private final Status view;
 
     /** @throws CommandFailure if there is no such application */
     ApplicationDetails(ProcessApi process, StatusReader reader, String name) {
@@ -36,14 +38,15 @@ final class ApplicationDetails {
         copy(fleet, "applications", entry -> entry.path("name").asText().equals(name));
         String subject = Subject.application(name).toString();
         copy(fleet, "problems", entry -> entry.path("object").asText().equals(subject));
-        if (all.path("applications").isEmpty()) {
+        Status selected = reader.bind(all);
+        if (selected.applications().isEmpty()) {
             // An application that was refused has only its problem.
-            throw all.path("problems").isEmpty()
+            throw selected.problems().isEmpty()
                     ? ProcessApi.unknown(name, fleet.path("applications"))
                     : new CommandFailure(
                             ExitCode.FAILURE,
                             name + " is not served: "
-                                    + all.at("/problems/0/message").asText());
+                                    + selected.problems().get(0).toProblem().details());
         }
         if (!reader.ofBackend()) {
             String only = "?application=" + ProcessApi.encoded(name);
@@ -54,7 +57,7 @@ final class ApplicationDetails {
                     request -> !request.path("slow").asBoolean());
             all.set("unanswered", fleet.path("unanswered"));
         }
-        this.view = StatusView.read(reader.ofBackend(), all);
+        this.view = reader.bind(all);
     }
 
     private void copy(JsonNode from, String list, Predicate<JsonNode> wanted) {
@@ -112,7 +115,7 @@ final class ApplicationDetails {
             String version = Objects.requireNonNullElse(endpoint.version(), "");
             table.row(
                     endpoint.displayName(),
-                    endpoint.member(),
+                    endpoint.machine().isEmpty() ? endpoint.member() : ClusterIdentity.displayName(endpoint.machine()),
                     version.isEmpty() ? "-" : version,
                     FigureText.rate(endpoint.figures().requestsPerSecond()),
                     FigureText.rate(endpoint.figures().errorsPerSecond()),

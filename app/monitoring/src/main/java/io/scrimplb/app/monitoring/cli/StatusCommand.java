@@ -10,6 +10,7 @@ import io.scrimplb.app.core.cli.FigureText;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.TextTable;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
+import io.scrimplb.app.monitoring.report.Status;
 import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.membership.Role;
 import java.io.PrintWriter;
@@ -62,7 +63,7 @@ public record StatusCommand(CommandContext context) {
         }
         ObjectNode all = reader.read();
 
-        StatusView fleet = StatusView.read(reader.ofBackend(), all);
+        Status fleet = reader.bind(all);
         String sentence = fleet.backend() ? backendSentence(fleet) : StatusSummary.sentence(fleet);
         process.find("/api/v1/bans?limit=0")
                 .ifPresent(counts -> all.putObject("bans")
@@ -78,7 +79,7 @@ public record StatusCommand(CommandContext context) {
         return ExitCode.OK;
     }
 
-    private void print(StatusView fleet, String sentence) {
+    private void print(Status fleet, String sentence) {
         PrintWriter out = context.out();
         out.println(sentence);
         if (!fleet.applications().isEmpty()) {
@@ -90,7 +91,7 @@ public record StatusCommand(CommandContext context) {
         for (MemberEntry member : first(fleet.machines())) {
             boolean silent = fleet.unanswered().contains(member.name());
             members.row(
-                    member.name(),
+                    fleet.displayName(member),
                     StatusSummary.name(member.role())
                             + (fleet.backendBeside(member).isPresent() ? ", backend" : ""),
                     member.address(),
@@ -137,7 +138,7 @@ public record StatusCommand(CommandContext context) {
         }
     }
 
-    private static List<String> applications(StatusView fleet) {
+    private static List<String> applications(Status fleet) {
         TextTable table =
                 new TextTable("APPLICATION", "STATE", " ENDPOINTS", " REQ/S", " ERRORS/S", " P50", " P99", "DOMAINS");
         List<ApplicationEntry> sorted = fleet.applications().stream()
@@ -162,7 +163,7 @@ public record StatusCommand(CommandContext context) {
         return lines;
     }
 
-    private static List<String> offered(StatusView fleet) {
+    private static List<String> offered(Status fleet) {
         TextTable table = new TextTable("OFFERS", "ROUTES");
         first(fleet.applications())
                 .forEach(application -> table.row(StatusSummary.nameAtBackend(application), places(application)));
@@ -174,7 +175,7 @@ public record StatusCommand(CommandContext context) {
         return more < 0 ? "" : application.domains().get(0) + (more > 0 ? " and " + more + " more" : "");
     }
 
-    private static String backendSentence(StatusView fleet) {
+    private static String backendSentence(Status fleet) {
         String offered = fleet.applications().size() == 1
                 ? fleet.applications().get(0).name()
                 : fleet.applications().size() + " applications";
@@ -188,7 +189,7 @@ public record StatusCommand(CommandContext context) {
                 : "This backend has found no load balancer"
                         + (fleet.problems().isEmpty()
                                 ? "."
-                                : ": " + fleet.problems().get(0).message());
+                                : ": " + fleet.problems().get(0).toProblem().details());
     }
 
     private static <T> List<T> first(List<T> all) {

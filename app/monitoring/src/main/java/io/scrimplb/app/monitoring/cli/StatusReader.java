@@ -4,6 +4,15 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.cli.ProcessApi;
+import io.scrimplb.app.monitoring.report.ApplicationEntry;
+import io.scrimplb.app.monitoring.report.Status;
+import io.scrimplb.app.routing.status.MemberEntry;
+import io.scrimplb.app.routing.status.ProblemEntry;
+import io.scrimplb.app.routing.traffic.TrafficFigures;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Asks a process how the cluster does. Thread-safe. */
 final class StatusReader {
@@ -40,10 +49,68 @@ final class StatusReader {
         return all;
     }
 
-    /** The traffic and the problems, without members. */
-    StatusView traffic() {
-        ObjectNode all = (ObjectNode) process.get(API + "applications");
-        return StatusView.read(
-                backend, all.set("problems", process.get(API + "problems").path("problems")));
+    /** Returns the applications and the problems, without the members. */
+    Status traffic() {
+        Status applications = process.get(API + "applications", Status.class);
+        return new Status(
+                false,
+                applications.applications(),
+                List.of(),
+                process.get(API + "problems", Status.class).problems(),
+                applications.unanswered());
+    }
+
+    /** Converts the result of {@link #read}, or a selection from it. */
+    Status bind(JsonNode response) {
+        if (!backend) {
+            return ProcessApi.bind(response, Status.class);
+        }
+        OfBackend status = ProcessApi.bind(response, OfBackend.class);
+        return new Status(
+                true,
+                status.applications().stream().map(Offered::toEntry).toList(),
+                status.members(),
+                status.problems(),
+                List.of());
+    }
+
+    private record OfBackend(List<Offered> applications, List<MemberEntry> members, List<ProblemEntry> problems) {}
+
+    /** A backend knows no traffic, lists routes in place of domains, and lists an endpoint only while it sleeps. */
+    private record Offered(String name, @Nullable String protocol, List<String> routes, List<Sleeping> endpoints) {
+        ApplicationEntry toEntry() {
+            return new ApplicationEntry(
+                    name,
+                    protocol,
+                    routes,
+                    0,
+                    null,
+                    TrafficFigures.NONE,
+                    Map.of(),
+                    endpoints.stream().map(Sleeping::toEntry).toList(),
+                    List.of(),
+                    Optional.empty(),
+                    Map.of());
+        }
+    }
+
+    private record Sleeping(
+            String address,
+            String member,
+            int weight,
+            @Nullable String version) {
+        ApplicationEntry.Endpoint toEntry() {
+            return new ApplicationEntry.Endpoint(
+                    address,
+                    member,
+                    address,
+                    member,
+                    "",
+                    weight,
+                    version,
+                    ApplicationEntry.Condition.FIT,
+                    TrafficFigures.NONE,
+                    List.of());
+        }
     }
 }

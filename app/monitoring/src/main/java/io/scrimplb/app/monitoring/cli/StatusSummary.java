@@ -5,11 +5,13 @@ import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Condition;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
+import io.scrimplb.app.monitoring.report.Status;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.membership.Role;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
@@ -21,8 +23,10 @@ final class StatusSummary {
     private StatusSummary() {}
 
     /** The worst first, then those with most errors, then by name. */
-    static Comparator<ApplicationEntry> byTrouble(StatusView fleet) {
-        return Comparator.comparingInt((ApplicationEntry application) -> rank(fleet.problemsOf(application)))
+    static Comparator<ApplicationEntry> byTrouble(Status fleet) {
+        Map<String, List<ProblemEntry>> problems = fleet.problemsByApplication();
+        return Comparator.comparingInt(
+                        (ApplicationEntry application) -> rank(problems.getOrDefault(application.name(), List.of())))
                 .thenComparing(application -> -application.figures().errorsPerSecond())
                 .thenComparing(ApplicationEntry::name);
     }
@@ -41,7 +45,7 @@ final class StatusSummary {
     }
 
     /** The state of an application in a few words. */
-    static String state(StatusView fleet, ApplicationEntry application) {
+    static String state(Status fleet, ApplicationEntry application) {
         List<Condition> conditions =
                 application.endpoints().stream().map(Endpoint::condition).toList();
         String out = conditions.isEmpty()
@@ -81,7 +85,7 @@ final class StatusSummary {
     }
 
     /** One sentence about the cluster, with cause and cure if something is wrong. */
-    static String sentence(StatusView fleet) {
+    static String sentence(Status fleet) {
         return trouble(fleet)
                 .orElseGet(() -> "No known problem: "
                         + count(fleet.applications().size(), "application")
@@ -92,10 +96,11 @@ final class StatusSummary {
     }
 
     /** The first problem, or else what keeps clients from being served. */
-    static Optional<String> trouble(StatusView fleet) {
+    static Optional<String> trouble(Status fleet) {
         int more = fleet.problems().size() - 1;
         if (more >= 0) {
-            return Optional.of(fleet.problems().get(0).sentence()
+            return Optional.of((fleet.problems().get(0).isError() ? "" : "Warning: ")
+                    + fleet.problems().get(0).sentence()
                     + (more == 0 ? "" : " (and " + count(more, "more problem") + ")"));
         }
         if (fleet.applications().isEmpty()) {
@@ -113,7 +118,7 @@ final class StatusSummary {
     }
 
     /** Number and name of the members with a role. */
-    static String count(StatusView fleet, Role role) {
+    static String count(Status fleet, Role role) {
         return count(
                 fleet.members().stream().filter(member -> member.role() == role).count(), name(role));
     }

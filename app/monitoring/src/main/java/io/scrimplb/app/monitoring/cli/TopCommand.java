@@ -7,6 +7,7 @@ import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.Terminal;
+import io.scrimplb.app.monitoring.report.Status;
 import java.io.IOException;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -39,7 +40,7 @@ public record TopCommand(CommandContext context) {
                     "a backend does not know the traffic; run this at a load balancer, or name its address with"
                             + " --admin-address");
         }
-        StatusView fleet = reader.traffic();
+        Status fleet = reader.traffic();
         if (context.interactive().getAsBoolean()) {
             watch(reader, table, fleet);
         } else {
@@ -51,8 +52,8 @@ public record TopCommand(CommandContext context) {
         return ExitCode.OK;
     }
 
-    private void watch(StatusReader reader, TopTable table, StatusView first) throws InterruptedException {
-        StatusView fleet = first;
+    private void watch(StatusReader reader, TopTable table, Status first) throws InterruptedException {
+        Status fleet = first;
         String failure = "";
         try (Terminal terminal = Terminal.open(context.out())) {
             long next = System.nanoTime();

@@ -4,6 +4,7 @@ import io.scrimplb.app.core.cli.FigureText;
 import io.scrimplb.app.core.cli.TextTable;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
+import io.scrimplb.app.monitoring.report.Status;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -70,7 +71,7 @@ final class TopTable {
      *
      * @param failure why the figures are old; empty if they are not
      */
-    List<String> lines(StatusView fleet, String failure, int rows, int columns) {
+    List<String> lines(Status fleet, String failure, int rows, int columns) {
         List<Row> sorted = sort(endpoints ? endpoints(fleet) : applications(fleet));
         List<String> lines = new ArrayList<>();
         lines.add(TextTable.cut(failure.isEmpty() ? headline(fleet) : failure, columns));
@@ -99,7 +100,7 @@ final class TopTable {
         return lines;
     }
 
-    private static String headline(StatusView fleet) {
+    private static String headline(Status fleet) {
         double requests = 0;
         double errors = 0;
         long inFlight = 0;
@@ -127,7 +128,7 @@ final class TopTable {
         return hidden > 0 ? help + "  (" + hidden + " more rows)" : help.toString();
     }
 
-    private static List<Row> applications(StatusView fleet) {
+    private static List<Row> applications(Status fleet) {
         List<Row> rows = new ArrayList<>();
         for (ApplicationEntry application : fleet.applications()) {
             rows.add(new Row(
@@ -140,7 +141,7 @@ final class TopTable {
         return rows;
     }
 
-    private static List<Row> endpoints(StatusView fleet) {
+    private static List<Row> endpoints(Status fleet) {
         List<Row> rows = new ArrayList<>();
         for (ApplicationEntry application : fleet.applications()) {
             for (Endpoint endpoint : application.endpoints()) {

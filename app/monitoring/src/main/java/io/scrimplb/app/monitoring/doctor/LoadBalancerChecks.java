@@ -8,6 +8,7 @@ import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.config.AccessLogConfig;
 import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
+import io.scrimplb.app.monitoring.report.FleetPart;
 import io.scrimplb.app.monitoring.report.FleetView;
 import io.scrimplb.app.monitoring.report.TrafficHistory;
 import io.scrimplb.app.routing.status.AdminStatus;
@@ -46,7 +47,9 @@ public record LoadBalancerChecks(
 
     public Doctor doctor(PeerProbe others, SeedCheck seeds) {
         return new Doctor(
-                () -> fleet.problems().stream().map(ProblemEntry::toProblem).toList(),
+                () -> fleet.status(FleetPart.PROBLEMS).problems().stream()
+                        .map(ProblemEntry::toProblem)
+                        .toList(),
                 () -> List.of(
                         new Check(
                                 Doctor.CLUSTER,

@@ -80,7 +80,8 @@ record PortCheck(PeerProbe others, String version) {
             to.add(DoctorFinding.PORTS_REACHABLE.of(other, text(asked)));
         }
         closed.forEach((result, ports) -> {
-            DoctorFinding code = result == Result.TIMED_OUT ? DoctorFinding.PORTS_FILTERED : DoctorFinding.PORTS_REJECTED;
+            DoctorFinding code =
+                    result == Result.TIMED_OUT ? DoctorFinding.PORTS_FILTERED : DoctorFinding.PORTS_REJECTED;
             to.add(code.of(
                     other,
                     text(ports) + (ports.contains(clusterPort) ? " (" + clusterPort + " is the cluster port)" : "")));

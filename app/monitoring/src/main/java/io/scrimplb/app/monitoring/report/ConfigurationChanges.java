@@ -1,8 +1,11 @@
 package io.scrimplb.app.monitoring.report;
 
+import io.scrimplb.app.core.admin.ApiToken;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.Document;
+import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import java.util.HashSet;
@@ -30,7 +33,7 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
                 events.add(new ClusterEvent(
                         ClusterEvent.Severity.INFO,
                         "configuration-changed",
-                        current.key().toString(),
+                        target(current.key()),
                         text(current),
                         current.id()));
             }
@@ -45,8 +48,19 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
         return known.contains(revision);
     }
 
+    private static ClusterEvent.Target target(DocumentKey key) {
+        return switch (key.kind()) {
+            case "applications", "static-backends" ->
+                new ClusterEvent.Target(key.toString(), key.name(), key.name(), "");
+            case "members" ->
+                new ClusterEvent.Target(key.toString(), ClusterIdentity.displayName(key.name()), "", key.name());
+            default -> ClusterEvent.Target.named(key.toString());
+        };
+    }
+
     private static String text(Revision revision) {
-        String did = revision.content().isPresent() ? "changed by " : "deleted by ";
-        return did + revision.author() + (revision.comment().isEmpty() ? "" : ": " + revision.comment());
+        String did = revision.content().isPresent() ? "changed " : "deleted ";
+        String who = revision.author().equals(ApiToken.LOCAL) ? "on the load balancer" : "by " + revision.author();
+        return did + who + (revision.comment().isEmpty() ? "" : ": " + revision.comment());
     }
 }

@@ -2,7 +2,9 @@ package io.scrimplb.app.monitoring.report;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.routing.status.ClusterEvent;
+import io.scrimplb.seed.io.JsonBinding;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
@@ -17,6 +19,8 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** The last events that this load balancer has seen. Thread-safe; never blocks for long. */
 public final class EventLog {
@@ -118,9 +122,7 @@ public final class EventLog {
         Map<String, Instant> left = new HashMap<>();
         for (Entry entry : entries) {
             if (entry.event.kind().equals("member-left")) {
-                String handle =
-                        entry.event.object().substring(entry.event.object().lastIndexOf(' ') + 1);
-                left.put(handle.replaceFirst("-[0-9a-f]{8}$", ""), entry.time);
+                left.put(entry.event.target().machine(), entry.time);
             }
         }
         return left;
@@ -135,7 +137,7 @@ public final class EventLog {
         EventQuery wanted = EventQuery.parse(query);
         var unused = now();
         List<Entry> found = entries.stream()
-                .filter(entry -> entry.time.isAfter(wanted.since()) && wanted.isAbout(entry.event.object()))
+                .filter(entry -> entry.time.isAfter(wanted.since()) && wanted.isAbout(entry.event.target()))
                 .toList();
         ArrayNode list = JsonNodeFactory.instance.arrayNode();
         for (Entry entry : found.subList(Math.max(0, found.size() - wanted.limit()), found.size())) {
@@ -152,7 +154,7 @@ public final class EventLog {
                         entry.time.toString(),
                         event.severity().name(),
                         event.kind(),
-                        event.object(),
+                        JsonBinding.STANDARD.toText(event.target()),
                         event.message(),
                         event.revision())) {
                     out.writeUTF(text);
@@ -171,12 +173,28 @@ public final class EventLog {
                     new ClusterEvent(
                             ClusterEvent.Severity.valueOf(in.readUTF()),
                             in.readUTF().intern(),
-                            in.readUTF(),
+                            readTarget(in.readUTF()),
                             in.readUTF(),
                             in.readUTF(),
                             in.readBoolean())));
         }
         all.addAll(takeAll());
         all.forEach(entry -> append(entry.time, entry.event));
+    }
+
+    /** Reads a saved target. Earlier versions saved only its object, from which the other fields are then recovered. */
+    static ClusterEvent.Target readTarget(String saved) {
+        if (saved.startsWith("{")) {
+            return JsonBinding.STANDARD.fromText(saved, ClusterEvent.Target.class);
+        }
+        Matcher object = Pattern.compile(
+                        "(?:application |applications/)(.*)|(?:backend|load balancer) (.*?)(?:-[0-9a-f]{8})?")
+                .matcher(saved);
+        if (!object.matches()) {
+            return ClusterEvent.Target.named(saved);
+        }
+        return object.group(1) != null
+                ? new ClusterEvent.Target(saved, object.group(1), object.group(1), "")
+                : new ClusterEvent.Target(saved, ClusterIdentity.displayName(object.group(2)), "", object.group(2));
     }
 }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.monitoring.report;
 
 import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.routing.status.ClusterEvent;
 import java.time.Duration;
 import java.time.Instant;
 
@@ -12,7 +13,6 @@ import java.time.Instant;
  * @param object only those about this, such as {@code application blog}; empty for all
  */
 public record EventQuery(Instant since, int limit, String object) {
-    private static final String APPLICATION = Subject.APPLICATION + " ";
 
     /** As the argument of {@link FleetPart#EVENTS}. */
     public String text() {
@@ -33,10 +33,11 @@ public record EventQuery(Instant since, int limit, String object) {
     }
 
     /** The changes of an application's document are about the application, too. */
-    boolean isAbout(String other) {
+    boolean isAbout(ClusterEvent.Target target) {
         return object.isEmpty()
-                || object.equals(other)
-                || (object.startsWith(APPLICATION)
-                        && other.equals("applications/" + object.substring(APPLICATION.length())));
+                || object.equals(target.object())
+                || (!target.application().isEmpty()
+                        && object.equals(
+                                Subject.application(target.application()).toString()));
     }
 }

@@ -1,6 +1,5 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.monitoring.accesslog.RequestSampler;
 import io.scrimplb.app.monitoring.accesslog.SampledRequest;
 import io.scrimplb.app.routing.status.ClusterEvent;
@@ -83,12 +82,14 @@ public final class FailureEvents {
                 condition.failingSince = now;
                 events.add(ClusterEvent.error(
                         FAILING,
-                        Subject.application(name).toString(),
+                        ClusterEvent.Target.ofApplication(name),
                         text(rates.share()) + reason(name, sample, now)));
             } else if (condition.failing() && condition.samples == SAMPLES_TO_END) {
                 Duration took = Duration.between(condition.failingSince, now);
                 events.add(ClusterEvent.info(
-                        RECOVERED, Subject.application(name).toString(), "no more requests fail, after " + text(took)));
+                        RECOVERED,
+                        ClusterEvent.Target.ofApplication(name),
+                        "no more requests fail, after " + text(took)));
                 condition.samples = 0;
                 condition.failingSince = Instant.MAX;
             }

@@ -122,7 +122,7 @@ public final class FleetMonitor implements Feature {
                     .filter(MemberStatus::self)
                     .forEach(self -> events.add(ClusterEvent.info(
                             "load-balancer-started",
-                            "load balancer " + self.handle(),
+                            ClusterEvent.Target.of(self),
                             "started with version " + now.version())));
         } else {
             StatusChanges.between(last, now).forEach(events::add);

@@ -13,7 +13,6 @@ import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.report.LocalReport.ProcessEntry;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
-import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.traffic.TrafficStats;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
@@ -165,9 +164,9 @@ public final class FleetView implements Feature {
         }
     }
 
-    /** Returns the problems of all load balancers, errors first and then the oldest. */
-    public List<ProblemEntry> problems() {
-        return Entries.read(read(FleetPart.PROBLEMS, "").path(FleetPart.PROBLEMS.label()), ProblemEntry.class);
+    /** Returns the status of the cluster, in which only the requested list is filled in. */
+    public Status status(FleetPart part) {
+        return JsonBinding.STANDARD.fromTree(read(part, ""), Status.class);
     }
 
     /** Returns what each load balancer reports about its host. */

@@ -4,16 +4,15 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.SharedConfig;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
+import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.proxy.spec.ProxySpec;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -57,8 +56,9 @@ public final class Overview {
      * @param limit 0 to {@link #MAX_ROWS}
      */
     public ObjectNode page(HistorySpan span, String filter, int offset, int limit) {
-        JsonNode problems = fleet.read(FleetPart.PROBLEMS, "").path(PROBLEMS);
-        Map<String, List<JsonNode>> byApplication = byApplication(problems);
+        Status cluster = fleet.status(FleetPart.PROBLEMS);
+        List<ProblemEntry> problems = cluster.problems();
+        Map<String, List<ProblemEntry>> byApplication = cluster.problemsByApplication();
         AdminStatus status = fleet.recentStatus();
         String wanted = filter.strip().toLowerCase(Locale.ROOT);
         List<ApplicationStatus> matched = new ArrayList<>(status.applications());
@@ -86,10 +86,7 @@ public final class Overview {
                                 .distinct()
                                 .count());
         answer.put("problem-count", problems.size());
-        ArrayNode first = answer.putArray(PROBLEMS);
-        for (int i = 0; i < Math.min(MAX_PROBLEMS, problems.size()); i++) {
-            first.add(problems.get(i));
-        }
+        answer.set(PROBLEMS, Entries.write(problems.stream().limit(MAX_PROBLEMS)));
         answer.put("matched", matched.size());
         ArrayNode rows = answer.putArray("applications");
         var access = new ApplicationAccess(status.listeners(), spec.get(), shared.get(), Set.copyOf(names));
@@ -107,10 +104,7 @@ public final class Overview {
         ObjectNode answer = fleet.read(FleetPart.OVERVIEW, new OverviewQuery(span, true, List.of(name)).text())
                 .deepCopy();
         JsonNode entries = answer.remove(FleetPart.OVERVIEW.label());
-        return row(
-                        entries,
-                        name,
-                        byApplication(fleet.read(FleetPart.PROBLEMS, "").path(PROBLEMS)))
+        return row(entries, name, fleet.status(FleetPart.PROBLEMS).problemsByApplication())
                 .map(row -> {
                     AdminStatus status = fleet.recentStatus();
                     var access = new ApplicationAccess(status.listeners(), spec.get(), shared.get(), Set.of(name));
@@ -122,34 +116,22 @@ public final class Overview {
                 });
     }
 
-    private static Optional<ObjectNode> row(JsonNode entries, String name, Map<String, List<JsonNode>> problems) {
+    private static Optional<ObjectNode> row(JsonNode entries, String name, Map<String, List<ProblemEntry>> problems) {
         for (JsonNode entry : entries) {
             if (entry instanceof ObjectNode row && name.equals(row.path("name").textValue())) {
-                row.putArray(PROBLEMS).addAll(problems.getOrDefault(name, List.of()));
+                row.set(
+                        PROBLEMS,
+                        Entries.write(
+                                problems.getOrDefault(name, List.of()).stream().limit(PROBLEMS_OF_ROW)));
                 return Optional.of(row);
             }
         }
         return Optional.empty();
     }
 
-    /** The first problems of each application that has any. */
-    private static Map<String, List<JsonNode>> byApplication(JsonNode problems) {
-        Map<String, List<JsonNode>> found = new HashMap<>();
-        for (JsonNode problem : problems) {
-            JsonNode subject = problem.path("subject");
-            if (subject.path("kind").asText().equals(Subject.APPLICATION)) {
-                List<JsonNode> own = found.computeIfAbsent(subject.path("name").asText(), first -> new ArrayList<>());
-                if (own.size() < PROBLEMS_OF_ROW) {
-                    own.add(problem);
-                }
-            }
-        }
-        return found;
-    }
-
     /** Errors come first among the problems. */
-    private static int rank(@Nullable List<JsonNode> problems) {
-        return problems == null ? 2 : problems.get(0).path("severity").asText().equals("error") ? 0 : 1;
+    private static int rank(@Nullable List<ProblemEntry> problems) {
+        return problems == null ? 2 : problems.get(0).isError() ? 0 : 1;
     }
 
     private static boolean matches(ApplicationStatus application, String filter) {

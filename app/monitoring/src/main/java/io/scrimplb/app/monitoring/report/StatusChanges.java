@@ -1,6 +1,7 @@
 package io.scrimplb.app.monitoring.report;
 
 import io.scrimplb.app.core.certificates.CertificateStatus;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
@@ -11,6 +12,7 @@ import io.scrimplb.app.routing.registry.MemberStatus.Condition;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.routing.status.ClusterEvent;
+import io.scrimplb.app.routing.status.ClusterEvent.Target;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;
@@ -60,18 +62,17 @@ final class StatusChanges {
         if (events.isEmpty()) {
             return;
         }
-        Set<String> handles = new HashSet<>();
+        Set<String> objects = new HashSet<>();
         for (MemberStatus member : Stream.concat(before.members().stream(), after.members().stream())
                 .toList()) {
             Claims claims = member.claims();
             if (member.role() == Role.BACKEND && (claims == null || !claims.isOperator())) {
-                handles.add(member.handle());
+                for (String kind : List.of("backend", "member", "tunnel of")) {
+                    objects.add(new Subject(kind, member.handle()).toString());
+                }
             }
         }
-        events.replaceAll(event ->
-                handles.contains(event.object().substring(event.object().lastIndexOf(' ') + 1))
-                        ? event.causedByTenant()
-                        : event);
+        events.replaceAll(event -> objects.contains(event.object()) ? event.causedByTenant() : event);
     }
 
     private static <K, T> Map<K, T> by(List<T> all, Function<T, K> key) {
@@ -87,75 +88,74 @@ final class StatusChanges {
             boolean present = member.condition() != Condition.AWAY;
             if (was == null || (was.condition() == Condition.AWAY && present)) {
                 if (present) {
-                    events.add(ClusterEvent.info("member-joined", object(member), "joined the cluster"));
+                    events.add(ClusterEvent.info("member-joined", Target.of(member), "joined the cluster"));
                 }
             } else if (was.condition() != member.condition()) {
                 if (member.condition() == Condition.SUSPECTED) {
-                    events.add(ClusterEvent.warning("member-suspected", object(member), "does not answer"));
+                    events.add(ClusterEvent.warning("member-suspected", Target.of(member), "does not answer"));
                 } else if (was.condition() == Condition.SUSPECTED && present) {
-                    events.add(ClusterEvent.info("member-recovered", object(member), "answers again"));
+                    events.add(ClusterEvent.info("member-recovered", Target.of(member), "answers again"));
                 } else if (!present) {
                     events.add(ClusterEvent.warning(
                             "member-left",
-                            object(member),
+                            Target.of(member),
                             "left the cluster; its applications are still used, because nobody else offers them"));
                 }
             }
         }
         known.values().stream()
                 .filter(gone -> gone.condition() != Condition.AWAY)
-                .forEach(gone -> events.add(ClusterEvent.info("member-left", object(gone), "left the cluster")));
-    }
-
-    private static String object(MemberStatus member) {
-        return (member.role() == Role.LOAD_BALANCER ? "load balancer " : "backend ") + member.handle();
+                .forEach(gone -> events.add(ClusterEvent.info("member-left", Target.of(gone), "left the cluster")));
     }
 
     private void applications() {
         Map<String, ApplicationStatus> known = by(before.applications(), ApplicationStatus::name);
         for (ApplicationStatus application : after.applications()) {
             ApplicationStatus was = known.remove(application.name());
-            String object = Subject.application(application.name()).toString();
+            Target target = Target.ofApplication(application.name());
             if (was == null) {
                 events.add(ClusterEvent.info(
                         "application-appeared",
-                        object,
+                        target.withMachine(
+                                application.endpoints().isEmpty()
+                                        ? ""
+                                        : application.endpoints().get(0).machine()),
                         "has appeared on "
                                 + application.endpoints().stream()
-                                        .map(EndpointStatus::member)
+                                        .map(StatusChanges::place)
                                         .distinct()
                                         .collect(Collectors.joining(", "))));
                 continue;
             }
             if (!was.endpoints().equals(application.endpoints())) {
-                endpoints(object, was, application);
+                endpoints(target, was, application);
             }
-            versions(object, was, application);
+            versions(target, was, application);
             if (fit(was) && !fit(application)) {
                 events.add(ClusterEvent.error(
                         "application-lost",
-                        object,
+                        target,
                         application.endpoints().isEmpty()
                                 ? "has lost its last endpoint"
                                 : "has no endpoint left that is fit for requests"));
             } else if (!fit(was) && fit(application)) {
-                events.add(ClusterEvent.info("application-recovered", object, "has an endpoint again"));
+                events.add(ClusterEvent.info("application-recovered", target, "has an endpoint again"));
             }
         }
         known.keySet()
-                .forEach(name -> events.add(ClusterEvent.info(
-                        "application-gone", Subject.application(name).toString(), "is gone")));
+                .forEach(name ->
+                        events.add(ClusterEvent.info("application-gone", Target.ofApplication(name), "is gone")));
     }
 
-    private void versions(String object, ApplicationStatus was, ApplicationStatus application) {
+    private void versions(Target target, ApplicationStatus was, ApplicationStatus application) {
         for (RolloutPlan.Entry version :
                 application.rollout().plan().changesSince(was.rollout().plan())) {
             String kind = "version-" + version.role().label();
             String message = "version " + version.sentence();
             events.add(
                     version.role() == RolloutPlan.Role.ROLLED_BACK || version.role() == RolloutPlan.Role.STANDING_IN
-                            ? ClusterEvent.warning(kind, object, message)
-                            : ClusterEvent.info(kind, object, message));
+                            ? ClusterEvent.warning(kind, target, message)
+                            : ClusterEvent.info(kind, target, message));
         }
     }
 
@@ -166,18 +166,17 @@ final class StatusChanges {
                                 .containsAll(endpoint.facts().keySet()));
     }
 
-    private void endpoints(String object, ApplicationStatus was, ApplicationStatus application) {
+    private void endpoints(Target ofApplication, ApplicationStatus was, ApplicationStatus application) {
         Map<String, EndpointStatus> known =
                 by(was.endpoints(), endpoint -> endpoint.member() + ' ' + endpoint.address());
         Set<String> versions = was.endpoints().stream()
                 .map(endpoint -> Objects.requireNonNullElse(endpoint.version(), ""))
                 .collect(Collectors.toCollection(HashSet::new));
         for (EndpointStatus endpoint : application.endpoints()) {
+            Target target = ofApplication.withMachine(endpoint.machine());
             if (endpoint.version() != null && versions.add(endpoint.version())) {
                 events.add(ClusterEvent.info(
-                        "version-started",
-                        object,
-                        "version " + endpoint.version() + " started on " + endpoint.member()));
+                        "version-started", target, "version " + endpoint.version() + " started on " + place(endpoint)));
             }
             EndpointStatus old = known.get(endpoint.member() + ' ' + endpoint.address());
             Set<EndpointFact> facts = new HashSet<>(endpoint.facts().keySet());
@@ -186,7 +185,7 @@ final class StatusChanges {
             facts.removeAll(REPORTED_ELSEWHERE);
             gone.removeAll(REPORTED_ELSEWHERE);
             if (facts.isEmpty() && !gone.isEmpty()) {
-                events.add(ClusterEvent.info("endpoint-fit", object, name(endpoint) + " is fit for requests again"));
+                events.add(ClusterEvent.info("endpoint-fit", target, name(endpoint) + " is fit for requests again"));
             }
             facts.removeAll(gone);
             for (EndpointFact fact : facts) {
@@ -195,13 +194,17 @@ final class StatusChanges {
                 String kind = "endpoint-" + fact.label();
                 events.add(
                         wanted
-                                ? ClusterEvent.info(kind, object, message)
+                                ? ClusterEvent.info(kind, target, message)
                                 : ClusterEvent.warning(
                                         kind,
-                                        object,
+                                        target,
                                         message + reason(Subject.application(application.name()), endpoint)));
             }
         }
+    }
+
+    private static String place(EndpointStatus endpoint) {
+        return endpoint.machine().isEmpty() ? endpoint.member() : ClusterIdentity.displayName(endpoint.machine());
     }
 
     private static String name(EndpointStatus endpoint) {
@@ -223,17 +226,17 @@ final class StatusChanges {
         Map<String, CertificateStatus> known = by(before.certificates(), CertificateStatus::name);
         for (CertificateStatus certificate : after.certificates()) {
             CertificateStatus was = known.get(certificate.name());
-            String object = "certificate " + certificate.name();
+            Target target = new Target("certificate " + certificate.name(), certificate.name(), "", "");
             if (was != null
                     && certificate.notAfter() != null
                     && !certificate.notAfter().equals(was.notAfter())) {
                 events.add(ClusterEvent.info(
-                        "certificate-renewed", object, "is new and valid until " + certificate.notAfter()));
+                        "certificate-renewed", target, "is new and valid until " + certificate.notAfter()));
             }
             boolean failed = was != null && was.fault().isPresent();
             if (certificate.fault().isPresent() && !failed) {
                 events.add(ClusterEvent.warning(
-                        "certificate-failing", object, certificate.fault().get().message()));
+                        "certificate-failing", target, certificate.fault().get().message()));
             }
         }
     }
@@ -248,13 +251,13 @@ final class StatusChanges {
                                 ? ClusterEvent.Severity.ERROR
                                 : ClusterEvent.Severity.WARNING,
                         "problem-began",
-                        problem.object(),
+                        Target.of(problem),
                         problem.message()));
             }
         }
         for (Problem problem : before.problems()) {
             if (!hasOwnEvent(problem) && !now.contains(text(problem))) {
-                events.add(ClusterEvent.info("problem-ended", problem.object(), "no longer: " + problem.message()));
+                events.add(ClusterEvent.info("problem-ended", Target.of(problem), "solved: " + problem.message()));
             }
         }
     }

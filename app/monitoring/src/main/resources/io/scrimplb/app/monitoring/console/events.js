@@ -1,7 +1,7 @@
 // What changed, as a story: an event and what follows from it are one line.
 import { documentPath, send, withQuery } from './api.js';
 import { ask, change, undo } from './changes.js';
-import { capital, list, localTimes, moment } from './format.js';
+import { list, localTimes, moment } from './format.js';
 import { Card, Filter, html, Mark, Page, Pending, Shared, useCanChange, useContext, useResource } from './ui.js';
 
 const FEW = 8; // lines in a summary
@@ -13,23 +13,17 @@ const NAMED = 3; // objects in a line
 const EXPLAINED = new Set(['endpoint-draining', 'endpoint-disabled', 'endpoint-fit', 'application-appeared', 'application-gone',
   'application-recovered', 'problem-ended']);
 
-/** Members add an ending to the name of their machine that changes with each start. */
-const machine = text => text.replace(/-[0-9a-f]{8}\b/g, '');
-const nameOf = object => /^(?:application |backend |load balancer |certificate |static-backends\/|applications\/|members\/)(.*)$/.exec(object)?.[1];
-const mentions = (message, name) => message.split(/[\s,]+/).some(word => word === name || machine(word) === machine(name));
-
 /** The events of some seconds that an event explains. */
 function consequences(cause, events) {
   const near = events.filter(one => one !== cause && one.at - cause.at > -BEFORE && one.at - cause.at < TOGETHER);
   if (cause.kind === 'application-lost') return near.filter(one => one.object === cause.object && /^(problem-began|requests-failing)$/.test(one.kind));
-  const name = nameOf(cause.object), ofMachine = /^(members\/|backend )/.test(cause.object);
+  const ofMachine = Boolean(cause.machine);
   if (cause.kind !== 'configuration-changed' && !(ofMachine && /^member-(joined|left|recovered)$/.test(cause.kind))) return [];
-  const touched = new Set(ofMachine ? near.filter(one => mentions(one.message, name)).map(one => one.object) : [`application ${name}`]);
-  return near.filter(one => EXPLAINED.has(one.kind) && touched.has(one.object));
+  const touched = new Set(ofMachine ? near.filter(one => one.machine === cause.machine).map(one => one.application) : [cause.application]);
+  return near.filter(one => EXPLAINED.has(one.kind) && one.application && touched.has(one.application));
 }
 
-/** What an event tells, without the port of an endpoint: the applications on a machine fail for the same reason. */
-const about = event => `${event.kind} ${event.message.replace(/\S+:\d+ on /, 'on ')}`;
+const about = event => `${event.kind} ${event.message}`;
 
 /**
  * Joins events that belong together, the newest first. Each line has the event that tells most, the objects to which the same happened,
@@ -42,8 +36,8 @@ export function story(all) {
     if (explained.has(event)) continue;
     const same = event.kind === 'configuration-changed' ? null
       : lines.find(line => line.event.at - event.at < TOGETHER && about(line.event) === about(event));
-    if (!same) lines.push({ event, objects: [event.object], effects: effects.get(event) });
-    else if (!same.objects.includes(event.object)) same.objects.push(event.object);
+    if (!same) lines.push({ event, labels: [event.label], effects: effects.get(event) });
+    else if (!same.labels.includes(event.label)) same.labels.push(event.label);
   }
   return lines;
 }
@@ -63,20 +57,23 @@ export function summary(events) {
   return [...lines.slice(0, FEW - kept.length), ...kept];
 }
 
-/** A message that continues its subject, without a colon. */
-const PREDICATE = /^(is|are|has|have|was|does|answers|joined|left|started|changed|deleted) /;
+/** The kinds of events whose message continues its subject without a colon, with the wording for several subjects if that differs. */
+const PREDICATES = {
+  'application-appeared': 'have appeared', 'application-gone': 'are gone', 'application-lost': 'have no usable endpoint left',
+  'application-recovered': 'have an endpoint again', 'certificate-renewed': 'were renewed', 'member-suspected': 'do not answer',
+  'member-recovered': 'answer again', 'member-joined': '', 'member-left': '', 'load-balancer-started': '', 'configuration-changed': '',
+};
 
 /** A line in words: its subjects, and the rest. */
-function sentence({ event, objects }) {
-  const names = [...new Set(objects.map(object => machine(nameOf(object) ?? capital(object))))].sort();
+function sentence({ event, labels }) {
+  const names = [...labels].sort();
   const named = names.length > NAMED + 1 ? `${names.slice(0, NAMED).join(', ')} and ${names.length - NAMED} others` : list(names);
-  const message = names.length > 1 ? event.message.replace(/^has /, 'have ').replace(/^is /, 'are ') : event.message;
-  const kind = event.object.startsWith('certificate ') ? `The certificate${names.length > 1 ? 's' : ''} of ` : '';
-  const rest = localTimes(machine(message)).replace(/^no longer: /, 'solved: ').replace(/^changed by local\b/, 'changed on the load balancer');
-  return { named: kind + named, rest: PREDICATE.test(rest) ? ` ${rest}` : `: ${rest}` };
+  const kind = ['certificate-renewed', 'certificate-failing'].includes(event.kind) ? `The certificate${names.length > 1 ? 's' : ''} of ` : '';
+  const rest = names.length > 1 && PREDICATES[event.kind] || localTimes(event.message);
+  return { named: kind + named, rest: event.kind in PREDICATES ? ` ${rest}` : `: ${rest}` };
 }
 
-const alone = event => ({ event, objects: [event.object], effects: [] });
+const alone = event => ({ event, labels: [event.label], effects: [] });
 
 function Lines({ lines, none }) {
   const canChange = useCanChange();

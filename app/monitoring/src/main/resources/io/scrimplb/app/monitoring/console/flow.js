@@ -61,7 +61,7 @@ export function FlowCard() {
           ${hosts.slice(0, MOST).map(machine => html`
             <${Branch} name=${machine.name} mark=${machineMark(machine)} way=${machine.state === 'away' ? 'away' : machine.path}
               more=${machine['application-count'] - (machine.applications?.length ?? 0)}
-              ...${branch(endpoint => endpoint.machine === machine.name, machine.applications ?? [])} />`)}
+              ...${branch(endpoint => endpoint.machine && [machine.name, machine.backend].includes(endpoint.machine), machine.applications ?? [])} />`)}
           ${elsewhere.length > 0 && html`<${Branch} name="Other addresses" mark="ok" way="direct" ...${branch(endpoint => !endpoint.machine, elsewhere)} />`}
         </ul>
       </div>

@@ -22,6 +22,7 @@ export function byMachine(all) {
     const backend = merged[index], sum = key => (one[key] ?? 0) + (backend[key] ?? 0);
     return backend ? {
       ...one,
+      backend: backend.name,
       applications: [...new Set([...one.applications ?? [], ...backend.applications ?? []])],
       'application-count': sum('application-count'),
       'in-flight': sum('in-flight'),

@@ -236,7 +236,7 @@ class AlertsTest {
     @Test
     void theProblemOfALoadBalancerIsNotSolvedByItsAbsence() {
         recover();
-        problems.add(CoreProblem.CONFIGURATION_INVALID.of( "has a typo"));
+        problems.add(CoreProblem.CONFIGURATION_INVALID.of("has a typo"));
         untroubled.add("lb-1");
         start(2, webhook(Format.NTFY, null));
         assertThat(next().title()).isEqualTo("The configuration file on lb-0 is not in force");

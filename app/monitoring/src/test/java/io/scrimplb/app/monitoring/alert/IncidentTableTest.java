@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class IncidentTableTest {
     private static final Duration AFTER = Duration.ofSeconds(60);
     private static final int LOOK_SECONDS = 5;
-    private static final Finding LOST = new Finding(
+    private static final TrackedProblem LOST = new TrackedProblem(
             IncidentKind.APPLICATION_LOST,
             "blog",
             TestProblems.inCondition(Subject.application("blog"), Problem.DOWN, "blog is down", "start it"));
@@ -182,10 +182,14 @@ class IncidentTableTest {
                 .allSatisfy(one -> assertThat(one.table.shared()).isEmpty());
     }
 
-    @Test void anIncidentThatWasSavedWithoutACodeIsRead() {
- String line = "{'kind':'APPLICATION_LOST','subject':'blog','object':'application blog','severity':'ERROR'," + "'summary':'blog is down','state':'TOLD','seen':true," + "'since':'2026-05-01T12:00:00Z','over':'1970-01-01T00:00:00Z'}";
+    @Test
+    void anIncidentThatWasSavedWithoutACodeIsRead() {
+        String line = "{'kind':'APPLICATION_LOST','subject':'blog','object':'application blog','severity':'ERROR',"
+                + "'summary':'blog is down','state':'TOLD','seen':true,"
+                + "'since':'2026-05-01T12:00:00Z','over':'1970-01-01T00:00:00Z'}";
 
- SharedIncident incident = SharedIncident.read(line.replace('\'', '"')).get(LOST.key());
+        SharedIncident incident = SharedIncident.read(line.replace('\'', '"')).get(LOST.key());
 
- assertThat(incident.finding().problem().sentence()).isEqualTo("blog is down"); }
+        assertThat(incident.tracked().problem().sentence()).isEqualTo("blog is down");
+    }
 }

@@ -75,10 +75,7 @@ class ProblemIncidentsTest {
 
         assertThat(sent)
                 .containsExactly(
-                        "lb1 has a problem",
-                        "Solved: lb1 has a problem",
-                        "Solved: " + OTHERS,
-                        "blog0 needs attention");
+                        "lb1 has a problem", "Solved: lb1 has a problem", "Solved: " + OTHERS, "blog0 needs attention");
     }
 
     @Test

@@ -67,7 +67,7 @@ class WebhookQueueTest {
                 BoundedHttpClient::remote,
                 Duration.ofMillis(20),
                 worker,
-                message -> delivered.add(message.finding().subject()),
+                message -> delivered.add(message.tracked().subject()),
                 Clock.systemUTC());
     }
 
@@ -102,19 +102,21 @@ class WebhookQueueTest {
     }
 
     private void send(String application) {
-        Finding finding = new Finding(
+        TrackedProblem tracked = new TrackedProblem(
                 IncidentKind.APPLICATION_LOST,
                 application,
-                TestProblems.inCondition(Subject.application(application), Problem.DOWN, application + " is down", "start it"));
-        worker.execute(() -> queue.add(new AlertMessage(finding, BEGIN, Optional.empty())));
+                TestProblems.inCondition(
+                        Subject.application(application), Problem.DOWN, application + " is down", "start it"));
+        worker.execute(() -> queue.add(new AlertMessage(tracked, BEGIN, Optional.empty())));
     }
 
     private void sendEnd(String application) {
-        Finding finding = new Finding(
+        TrackedProblem tracked = new TrackedProblem(
                 IncidentKind.APPLICATION_LOST,
                 application,
-                TestProblems.inCondition(Subject.application(application), Problem.DOWN, application + " is down", "start it"));
-        worker.execute(() -> queue.add(new AlertMessage(finding, BEGIN, Optional.of(BEGIN.plusSeconds(60)))));
+                TestProblems.inCondition(
+                        Subject.application(application), Problem.DOWN, application + " is down", "start it"));
+        worker.execute(() -> queue.add(new AlertMessage(tracked, BEGIN, Optional.of(BEGIN.plusSeconds(60)))));
     }
 
     private Problem problem() throws Exception {

@@ -7,6 +7,7 @@ import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Condition;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
+import io.scrimplb.app.monitoring.report.Status;
 import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
@@ -34,7 +35,7 @@ class StatusSummaryTest {
 
     @Test
     void theStateOfAnApplicationFollowsFromItsProblems() {
-        StatusView fleet = fleet(
+        Status fleet = fleet(
                 List.of(
                         app("blog", 0, "", "waiting"),
                         app("half", 0, "", "draining"),
@@ -57,7 +58,7 @@ class StatusSummaryTest {
                 .isEqualTo("No known problem: 1 application on 1 backend, served by 2 load balancers");
         assertThat(StatusSummary.sentence(fleet(List.of())))
                 .startsWith("There is no application yet. Add one: scrimp add");
-        assertThat(StatusSummary.sentence(new StatusView(false, List.of(blog), List.of(alone), List.of(), List.of())))
+        assertThat(StatusSummary.sentence(new Status(false, List.of(blog), List.of(alone), List.of(), List.of())))
                 .isEqualTo("No known problem: 1 application, served by 1 load balancer");
     }
 
@@ -83,8 +84,8 @@ class StatusSummaryTest {
         assertThat(viewOf(beside, balancer).machines()).containsExactly(balancer);
     }
 
-    private static StatusView viewOf(MemberEntry... members) {
-        return new StatusView(false, List.of(app("blog", 100, "")), List.of(members), List.of(), List.of());
+    private static Status viewOf(MemberEntry... members) {
+        return new Status(false, List.of(app("blog", 100, "")), List.of(members), List.of(), List.of());
     }
 
     @Test
@@ -109,7 +110,7 @@ class StatusSummaryTest {
 
     @Test
     void topFitsIntoAnyTerminal() {
-        StatusView fleet = fleet(
+        Status fleet = fleet(
                 IntStream.range(0, 50)
                         .mapToObj(i -> app("application-" + i, i, "", "unhealthy"))
                         .toList(),
@@ -134,8 +135,8 @@ class StatusSummaryTest {
                 .toList();
     }
 
-    private static StatusView fleet(List<ApplicationEntry> applications, ProblemEntry... problems) {
-        return new StatusView(
+    private static Status fleet(List<ApplicationEntry> applications, ProblemEntry... problems) {
+        return new Status(
                 false,
                 applications,
                 List.of(
@@ -179,5 +180,15 @@ class StatusSummaryTest {
     private static ProblemEntry problem(String application, String message, String condition) {
         return ProblemEntry.of(TestProblems.inCondition(
                 Subject.application(application), condition, application + " is down", message));
+    }
+
+    @Test
+    void machinesAreShownByTheirNamesUnlessThatIsAmbiguous() {
+        MemberEntry backend = new MemberEntry(
+                "a", "vps-backend-471e-4b138b3e", "vps-backend-471e", Role.BACKEND, "10.0.0.1:10000", "away");
+        MemberEntry namesake = new MemberEntry("b", "vps-0a1b2c3d", "vps", Role.BACKEND, "10.0.0.2:10000", "confirmed");
+
+        assertThat(viewOf(backend).displayName(backend)).isEqualTo("vps");
+        assertThat(viewOf(backend, namesake).displayName(namesake)).isEqualTo("vps-0a1b2c3d");
     }
 }

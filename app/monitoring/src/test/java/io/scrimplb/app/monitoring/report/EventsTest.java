@@ -40,7 +40,7 @@ final class EventsTest {
     }
 
     private void happens(String balancer, String message) {
-        fleet.get(balancer).events.add(ClusterEvent.info("problem-began", "listener 80", message));
+        fleet.get(balancer).events.add(ClusterEvent.info("problem-began", EventLog.readTarget("listener 80"), message));
     }
 
     private JsonNode events(String since) {
@@ -81,7 +81,7 @@ final class EventsTest {
     void theOldestEventMakesRoomAndTimesAreUnique() {
         EventLog log = new EventLog(Clock.fixed(Instant.EPOCH, ZoneOffset.UTC));
         for (int i = 0; i < EventLog.CAPACITY + 5; i++) {
-            log.add(ClusterEvent.info("problem-began", "listener 80", "m" + i));
+            log.add(ClusterEvent.info("problem-began", EventLog.readTarget("listener 80"), "m" + i));
         }
 
         JsonNode events = log.since("");
@@ -94,9 +94,10 @@ final class EventsTest {
     @Test
     void anApplicationThatChangesAllTheTimeDoesNotRemoveWhatOperatorsDid() {
         EventLog log = new EventLog(Clock.fixed(Instant.EPOCH, ZoneOffset.UTC));
-        log.add(ClusterEvent.info("configuration-changed", "applications/blog", "changed by alice"));
+        log.add(ClusterEvent.info(
+                "configuration-changed", EventLog.readTarget("applications/blog"), "changed by alice"));
         for (int i = 0; i < 2 * EventLog.CAPACITY; i++) {
-            log.add(ClusterEvent.info("version-started", "application noisy", "version " + i));
+            log.add(ClusterEvent.info("version-started", EventLog.readTarget("application noisy"), "version " + i));
         }
 
         assertThat(log.since("")).hasSize(EventLog.CAPACITY);
@@ -106,10 +107,11 @@ final class EventsTest {
     @Test
     void tenantsWithEverNewNamesDoNotRemoveTheSameKindOfEventOfTheOperator() {
         EventLog log = new EventLog(new TestClock());
-        log.add(ClusterEvent.error("application-lost", "application blog", "the operator's"));
+        log.add(ClusterEvent.error("application-lost", EventLog.readTarget("application blog"), "the operator's"));
 
         for (int i = 0; i < 2 * EventLog.CAPACITY; i++) {
-            log.add(ClusterEvent.error("application-lost", "application a" + i + "@example.org", "a tenant's"));
+            log.add(ClusterEvent.error(
+                    "application-lost", EventLog.readTarget("application a" + i + "@example.org"), "a tenant's"));
         }
 
         assertThat(log.since("").path(0).path("message").asText()).isEqualTo("the operator's");
@@ -120,10 +122,10 @@ final class EventsTest {
         TestClock clock = new TestClock();
         EventLog log = new EventLog(clock);
         clock.advance(Duration.ofDays(365));
-        log.add(ClusterEvent.info("problem-began", "dns", "first"));
+        log.add(ClusterEvent.info("problem-began", EventLog.readTarget("dns"), "first"));
         clock.advance(Duration.ofDays(-365));
 
-        log.add(ClusterEvent.info("problem-ended", "dns", "second"));
+        log.add(ClusterEvent.info("problem-ended", EventLog.readTarget("dns"), "second"));
 
         assertThat(log.since("").findValuesAsText("message")).containsExactly("first", "second");
         assertThat(log.changed().orElseThrow()).isBefore(clock.instant().plusSeconds(1));
@@ -131,9 +133,15 @@ final class EventsTest {
 
     @Test
     void theNewestEventsOfAnApplicationIncludeTheChangesOfItsDocument() {
-        fleet.get("lb-a").events.add(ClusterEvent.info("application-appeared", "application blog", "too old"));
-        fleet.get("lb-b").events.add(ClusterEvent.info("configuration-changed", "applications/blog", "changed"));
-        fleet.get("lb-a").events.add(ClusterEvent.info("application-lost", "application blog", "lost"));
+        fleet.get("lb-a")
+                .events
+                .add(ClusterEvent.info("application-appeared", EventLog.readTarget("application blog"), "too old"));
+        fleet.get("lb-b")
+                .events
+                .add(ClusterEvent.info("configuration-changed", EventLog.readTarget("applications/blog"), "changed"));
+        fleet.get("lb-a")
+                .events
+                .add(ClusterEvent.info("application-lost", EventLog.readTarget("application blog"), "lost"));
         happens("lb-b", "of something else");
 
         assertThat(events(new EventQuery(Instant.EPOCH, 2, "application blog").text())
@@ -217,7 +225,7 @@ final class EventsTest {
     private static JsonNode list(Instant... times) {
         ArrayNode list = JsonNodeFactory.instance.arrayNode();
         for (Instant time : times) {
-            ClusterEvent.info("endpoint-ejected", "application blog", "x")
+            ClusterEvent.info("endpoint-ejected", EventLog.readTarget("application blog"), "x")
                     .writeTo(list.addObject().put("time", time.toString()));
         }
         return list;

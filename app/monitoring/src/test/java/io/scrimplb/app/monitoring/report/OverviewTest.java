@@ -206,8 +206,8 @@ final class OverviewTest {
                 counters.request(0);
                 counters.transferred(0, random.nextInt(1 << 20), random.nextInt(1 << 30));
                 balancer.traffic.applications.add(counters);
-                balancer.events.add(
-                        ClusterEvent.info("application-appeared", "application " + name, "is offered by web1"));
+                balancer.events.add(ClusterEvent.info(
+                        "application-appeared", EventLog.readTarget("application " + name), "is offered by web1"));
             }
         }
         sample();
@@ -291,7 +291,7 @@ final class OverviewTest {
                 .forEach(revision -> asked.events.add(new ClusterEvent(
                         ClusterEvent.Severity.INFO,
                         "configuration-changed",
-                        "applications/blog",
+                        EventLog.readTarget("applications/blog"),
                         "changed by anna",
                         revision)));
 

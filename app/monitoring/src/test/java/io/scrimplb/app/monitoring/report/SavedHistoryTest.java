@@ -123,7 +123,7 @@ final class SavedHistoryTest {
     @Test
     void aKillLosesOnlyWhatCameSinceTheLastPause() {
         Run first = new Run(false).serve(3).sample(SavedHistory.PAUSE);
-        first.balancer.events.add(ClusterEvent.info("problem-began", "dns", "just before"));
+        first.balancer.events.add(ClusterEvent.info("problem-began", EventLog.readTarget("dns"), "just before"));
         first.serve(1).sample(SavedHistory.PAUSE).kill();
 
         Run second = new Run(false);
@@ -168,7 +168,7 @@ final class SavedHistoryTest {
     @ValueSource(booleans = {true, false})
     void aDamagedFileLosesOnlyItsPartAndIsReplaced(boolean cut) throws IOException {
         Run first = new Run(false).serve(3).sample(Duration.ZERO);
-        first.balancer.events.add(ClusterEvent.info("problem-began", "dns", "kept"));
+        first.balancer.events.add(ClusterEvent.info("problem-began", EventLog.readTarget("dns"), "kept"));
         first.stop();
         Path file = first.files.path("history-usage");
         byte[] bytes = Base64.getDecoder().decode(Files.readString(file));

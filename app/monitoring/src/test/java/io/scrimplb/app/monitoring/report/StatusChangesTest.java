@@ -161,14 +161,14 @@ final class StatusChangesTest {
         Look bad = new Look().problem(new Subject("listener", "80"), "is in use");
 
         assertThat(changes(new Look(), bad)).containsExactly("problem-began, listener 80: is in use");
-        assertThat(changes(bad, new Look())).containsExactly("problem-ended, listener 80: no longer: is in use");
+        assertThat(changes(bad, new Look())).containsExactly("problem-ended, listener 80: solved: is in use");
     }
 
     @Test
     void aTenantThatComesGoesAndReportsProblemsRemovesNoEventOfTheOperator() {
         EventLog log = new EventLog(Clock.systemUTC());
-        log.add(ClusterEvent.info("problem-began", "listener 80", "the operator's"));
-        log.add(ClusterEvent.info("member-left", "backend web1", "the operator's"));
+        log.add(ClusterEvent.info("problem-began", EventLog.readTarget("listener 80"), "the operator's"));
+        log.add(ClusterEvent.info("member-left", EventLog.readTarget("backend web1"), "the operator's"));
 
         for (int i = 0; i < EventLog.CAPACITY; i++) {
             Look there = new Look().problem(new Subject("backend", "t" + i), "is false");
@@ -188,5 +188,23 @@ final class StatusChangesTest {
         assertThat(log.since("").findValuesAsText("message"))
                 .filteredOn("the operator's"::equals)
                 .hasSize(2);
+    }
+
+    @Test
+    void theLabelsOfEventsHaveNoInternalNames() {
+        var backend = new MemberStatus(
+                "a",
+                "vps-backend-471e-4b138b3e",
+                "vps-backend-471e",
+                Role.BACKEND,
+                "127.0.0.1:10000",
+                MemberStatus.Condition.CONFIRMED,
+                false,
+                null);
+        Problem file = TestProblems.of(Subject.APPLICATION_FILE, "is broken").withMachine("vps");
+
+        assertThat(ClusterEvent.Target.of(backend).label()).isEqualTo("The backend on vps");
+        assertThat(ClusterEvent.Target.of(file).label()).isEqualTo("vps has a problem");
+        assertThat(EventLog.readTarget("backend " + backend.handle()).machine()).isEqualTo(backend.host());
     }
 }

@@ -29,14 +29,14 @@ public record ExplainReport(boolean served, List<Request> requests, List<String>
     /**
      * @param steps at least one
      * @param advice is added to the advice of the steps
-     * @param withPaths replaces addresses in a text by the directories and sockets that are served there
+     * @param labels returns what people call the endpoint at an address
      */
-    static ExplainReport of(List<Explanation> steps, List<String> advice, UnaryOperator<String> withPaths) {
+    static ExplainReport of(List<Explanation> steps, List<String> advice, UnaryOperator<String> labels) {
         Stream<String> adviceOfSteps = steps.stream().flatMap(step -> step.advice().stream());
         return new ExplainReport(
                 steps.get(steps.size() - 1).isServed(),
-                steps.stream().map(step -> Request.of(step, withPaths)).toList(),
-                Stream.concat(adviceOfSteps.map(withPaths), advice.stream()).toList());
+                steps.stream().map(step -> Request.of(step, labels)).toList(),
+                Stream.concat(adviceOfSteps, advice.stream()).toList());
     }
 
     public record Request(
@@ -48,17 +48,17 @@ public record ExplainReport(boolean served, List<Request> requests, List<String>
             Optional<RouteStep> route,
             List<RouteStep> otherRoutes,
             Optional<Balancing> application) {
-        static Request of(Explanation step, UnaryOperator<String> withPaths) {
+        static Request of(Explanation step, UnaryOperator<String> labels) {
             Fate fate = step.fate();
             return new Request(
                     step.url(),
-                    new Result(fate.kind(), fate.status(), withPaths.apply(fate.text()), fate.location()),
+                    new Result(fate.kind(), fate.status(), fate.text(), fate.location()),
                     step.listener(),
                     step.certificate().map(Certificate::of),
                     step.filters().stream().map(Filter::of).toList(),
                     step.route(),
                     step.otherRoutes(),
-                    step.upstream().map(upstream -> Balancing.of(upstream, withPaths)));
+                    step.upstream().map(upstream -> Balancing.of(upstream, labels)));
         }
     }
 
@@ -90,9 +90,9 @@ public record ExplainReport(boolean served, List<Request> requests, List<String>
 
     /** How an endpoint of the application {@code name} is chosen. */
     public record Balancing(String name, String balance, String choice, int waiting, List<Endpoint> endpoints) {
-        static Balancing of(UpstreamStep step, UnaryOperator<String> withPaths) {
+        static Balancing of(UpstreamStep step, UnaryOperator<String> labels) {
             List<Endpoint> endpoints = step.endpoints().stream()
-                    .map(endpoint -> Endpoint.of(endpoint, withPaths.apply(endpoint.address())))
+                    .map(endpoint -> Endpoint.of(endpoint, labels.apply(endpoint.address())))
                     .toList();
             return new Balancing(step.application(), step.policy(), step.choice(), step.waiting(), endpoints);
         }

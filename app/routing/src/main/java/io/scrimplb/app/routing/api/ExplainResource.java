@@ -24,20 +24,20 @@ public final class ExplainResource {
 
     private final Function<HypotheticalRequest, Explanation> proxy;
     private final ExplainAdvice advice;
-    private final UnaryOperator<String> withPaths;
+    private final UnaryOperator<String> labels;
 
     /**
      * @param proxy explains a request
      * @param status of this load balancer
-     * @param withPaths replaces addresses in a text by the directories and sockets that are served there
+     * @param labels returns what people call the endpoint at an address
      */
     public ExplainResource(
             Function<HypotheticalRequest, Explanation> proxy,
             Supplier<AdminStatus> status,
-            UnaryOperator<String> withPaths) {
+            UnaryOperator<String> labels) {
         this.proxy = proxy;
         this.advice = new ExplainAdvice(status, InetAddress::getAllByName);
-        this.withPaths = withPaths;
+        this.labels = labels;
     }
 
     public Resource resource() {
@@ -71,7 +71,7 @@ public final class ExplainResource {
             last = HypotheticalRequest.of(location.get(), asked.method(), asked.headers(), asked.client());
             steps.add(explain(last));
         }
-        ExplainReport report = ExplainReport.of(steps, advice.about(last, steps.get(steps.size() - 1)), withPaths);
+        ExplainReport report = ExplainReport.of(steps, advice.about(last, steps.get(steps.size() - 1)), labels);
         return Reply.json(200, report);
     }
 

@@ -214,7 +214,7 @@ public final class BalancerCore {
                 listen,
                 this::extensionUsesDefaultPort,
                 credentialProblems::absent,
-                this::readable);
+                this::label);
         var leases = new LeaseService(
                 control,
                 proxy.healthChecks(),
@@ -303,7 +303,9 @@ public final class BalancerCore {
             to.addResources(List.of(ReloadResource.of(Role.LOAD_BALANCER, this::reload)));
             to.addResources(EffectiveConfigResources.of(
                     config::loaded, config::shared, () -> control.status().registry(), this::origin));
-            to.addResources(List.of(new ExplainResource(proxy::explain, status::now, this::readable).resource()));
+            to.addResources(List.of(
+                    new ExplainResource(request -> proxy.explain(request, this::label), status::now, this::label)
+                            .resource()));
             to.addResources(to.afterCatchUp(RolloutResources.of(rollouts)));
             to.addResources(
                     new AnnouncementResources(leases, () -> control.status().listeners()).list());
@@ -598,12 +600,12 @@ public final class BalancerCore {
                 .findFirst();
     }
 
-    private String readable(String text) {
-        String shown = local.withPaths(text);
+    private String label(String address) {
+        String shown = local.label(address);
         for (BalancerExtension extension : extensions) {
-            shown = extension.readable(shown);
+            shown = extension.label(shown);
         }
-        return labels.inText(shown);
+        return labels.of(shown);
     }
 
     /** Backends must not announce the new address of this member. */

@@ -43,9 +43,9 @@ public interface BalancerExtension {
     /** A feature reports an event for the event log. */
     default void happened(ClusterEvent event) {}
 
-    /** Replaces the addresses in a text that mean nothing to people. */
-    default String readable(String text) {
-        return text;
+    /** Returns what people call the endpoint at an address. Any other value is returned unchanged. */
+    default String label(String address) {
+        return address;
     }
 
     /** Where the extension's own application of this name is defined; empty if it has none. */

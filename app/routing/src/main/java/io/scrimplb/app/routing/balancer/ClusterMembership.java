@@ -143,8 +143,8 @@ public final class ClusterMembership implements Feature {
                 .ifPresent(error -> found.add(RoutingProblem.SEED_NOT_PUBLISHED.of(error)));
         // After a start, it takes a moment to find the others.
         if (System.nanoTime() - createdNanos > FINDING_OTHERS.toNanos() || wasWithOthers) {
-            for (String name : roster.lost()) {
-                found.add(RoutingProblem.BALANCER_GONE.about(name, name.replaceFirst(".* \\((.*)\\)", "$" + "1")));
+            for (Map.Entry<String, String> lost : roster.lost().entrySet()) {
+                found.add(RoutingProblem.BALANCER_GONE.about(lost.getKey(), lost.getValue()));
             }
         }
         return found;

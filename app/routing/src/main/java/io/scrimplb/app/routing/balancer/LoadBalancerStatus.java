@@ -49,7 +49,7 @@ public final class LoadBalancerStatus implements Feature {
     /**
      * @param ownUsesDefaultPort whether an application of this machine names no listen port
      * @param absent see {@link ProblemMonitor.State}
-     * @param readable replaces the addresses in a text that mean nothing to people
+     * @param labels replaces an address that means nothing to people, and returns any other value unchanged
      */
     LoadBalancerStatus(
             CertificateRegistry certificates,
@@ -59,7 +59,7 @@ public final class LoadBalancerStatus implements Feature {
             ListenDefaults listen,
             BooleanSupplier ownUsesDefaultPort,
             Supplier<Set<String>> absent,
-            UnaryOperator<String> readable) {
+            UnaryOperator<String> labels) {
         this.certificates = certificates;
         this.control = control;
         this.proxy = proxy;
@@ -68,7 +68,7 @@ public final class LoadBalancerStatus implements Feature {
         this.ownUsesDefaultPort = ownUsesDefaultPort;
         this.absent = absent;
         this.secured = config.loaded().config().cluster().secured();
-        this.problems = new ProblemMonitor(reported, new HighErrorRate(proxy.traffic()), readable);
+        this.problems = new ProblemMonitor(reported, new HighErrorRate(proxy.traffic()), labels);
     }
 
     @Override

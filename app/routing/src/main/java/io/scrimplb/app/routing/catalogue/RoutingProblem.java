@@ -10,88 +10,351 @@ import io.scrimplb.app.core.process.Subject;
 /** The problems of applications, endpoints, members, ports and tunnels. */
 public enum RoutingProblem implements ProblemCode {
     APPLICATION_DOWN(error(Subject.APPLICATION, "{name} is down", "", "").withCondition(Problem.DOWN)),
-    APPLICATION_NOT_SERVED(error(Subject.APPLICATION, "{name} is not served", "", "").withCondition(Problem.DOWN)),
-    APPLICATION_DEGRADED(warning(Subject.APPLICATION, "{name} works without {endpoint}", "", "").withCondition(Problem.DEGRADED)),
-    NO_ENDPOINT(error(Subject.APPLICATION, "{name} has no endpoint", "It has no running instance.", "Start its container or its backend, or renew its lease.")),
-    NO_ENDPOINT_ON_MACHINE(error(Subject.APPLICATION, "{name} has no endpoint", "It has no running instance on {host}.", "Start its container, if it has one. If the application was removed from that machine, this"
- + " problem clears within ten minutes.")),
-    MACHINE_AWAY(error(Subject.APPLICATION, "The machine of {name} is away", "The backend on {host} is not connected.", "Check that the machine is running, and start Scrimp on it. If it is gone for good, this problem"
- + " clears after a day.")),
-    INVITED_MACHINE_AWAY(error(Subject.APPLICATION, "The machine of {name} is away", "The backend on {host} is not connected.", "Check that the machine is running, and start Scrimp on it. If it is gone for good, run 'scrimp"
- + " revoke {member}'.")),
-    MACHINE_REVOKED(error(Subject.APPLICATION, "The machine of {name} was revoked", "Its machine {host} was revoked.", "Run the application on another machine. Otherwise this problem clears within ten minutes.")),
-    CONTAINER_MAY_RETURN(warning(Subject.APPLICATION, "{name} may only appear to be gone", "The container engine on {host} is not responding. If the application is a container on that"
- + " machine, it will return when the engine does.", "Fix the container engine first, and do not remove the application until then.")),
-    LAST_ENDPOINT_DRAINED(error(Subject.APPLICATION, "{name} has no endpoint in service", "{endpoint} was taken out of service, and no other endpoint is left.", "Put it back into service in the console or with 'scrimp drain --undo', or close the application"
- + " for maintenance.")),
-    PORT_CLOSED(error(Subject.APPLICATION, "{name} is not listening", "Nothing is listening on {endpoint}.", "Start the application, or correct its port.")),
-    REMOTE_PORT_CLOSED(error(Subject.APPLICATION, "{name} is not listening", "Nothing is listening on {endpoint}.", "Start the application, make it listen on {address}, or correct its port.")),
-    WRONG_LISTEN_ADDRESS(error(Subject.APPLICATION, "{name} listens on the wrong address", "{endpoint} cannot be reached at {address}, because the application listens only on {actual}.", "Make it listen on {address} too.")),
-    ENDPOINT_UNREACHABLE(error(Subject.APPLICATION, "{name} cannot be reached", "{endpoint} cannot be reached.", "Check that the application is running and listens on {address}, and open port {port} in the"
- + " firewall of its machine.")),
-    ENDPOINT_BEHIND_NAT(error(Subject.APPLICATION, "{name} cannot be reached", "{endpoint} cannot be reached. Its machine appears to be behind a NAT, because it has the address"
- + " {address} but connects from {source}.", "Set tunnel to auto on that machine, or forward the port and set advertise-address.")),
-    ENDPOINT_TUNNEL_GONE(error(Subject.APPLICATION, "{name} cannot be reached", "{endpoint} cannot be reached, because the backend that provides its tunnel is gone.", "Start Scrimp on that machine.")),
-    ENDPOINT_HANDSHAKE_FAILED(error(Subject.APPLICATION, "{name} cannot be reached over HTTPS", "The TLS handshake with {endpoint} fails.", "Check its certificate and the backend-tls setting. If it does not speak HTTPS, set its protocol"
- + " to http.")),
-    ENDPOINT_NOT_RESPONDING(error(Subject.APPLICATION, "{name} is not responding", "{endpoint} accepts connections but does not answer.", "Restart the application.")),
-    ENDPOINT_CLOSES_CONNECTIONS(error(Subject.APPLICATION, "{name} is not responding", "{endpoint} closes connections without an answer.", "Check the application's log. If it speaks HTTPS, set its protocol to https.")),
-    ENDPOINT_RETURNS_ERRORS(error(Subject.APPLICATION, "{name} returns errors", "{endpoint} answers with server errors, unlike the other endpoints.", "Check the application's log on that machine.")),
-    ENDPOINT_UNHEALTHY(error(Subject.APPLICATION, "{name} is unhealthy", "{endpoint} fails its health check: {error}.", "Fix the application, or correct its health setting if the check is wrong.")),
-    ALL_ENDPOINTS_UNHEALTHY(error(Subject.APPLICATION, "{name} is unhealthy", "{endpoint} fails its health check: {error}. It is used anyway, because no endpoint is healthy.", "Fix the application, or correct its health setting if the check is wrong.")),
-    ENDPOINT_NOT_STARTED(error(Subject.APPLICATION, "{name} could not be started", "{endpoint} could not be started.", "Run 'scrimp status' on its machine to see why.")),
-    ENDPOINT_NOT_READY(error(Subject.APPLICATION, "{name} is not ready", "{endpoint} is not ready.", "Run 'scrimp status' on its machine to see why.")),
-    ENDPOINT_IS_ADMIN_ADDRESS(error(Subject.APPLICATION, "{name} points to an admin address", "{endpoint} is refused, because it is an admin address.", "Correct the application's port, or change admin-address.")),
-    ENDPOINT_REPORTED_BY_TENANT(error(Subject.APPLICATION, "{name} needs attention", "The tenant that runs {endpoint} reports, in its own words: \"{report}\"", "")),
-    ENDPOINT_SENDS_SURPLUS(warning(Subject.APPLICATION, "{name} sends more than its responses declare", "{endpoint} sent surplus bytes after the end of a response, which another client could have"
- + " received. Its connections will not be reused for the next {minutes} minutes.", "Fix the application: Content-Length must count bytes rather than characters, a response to HEAD"
- + " must have no body, and the body of each request must be read. Until then, set reuse-connections:"
- + " false for it.").withCondition("surplus")),
-    ERRORS_FROM_ENDPOINT(error(Subject.APPLICATION, "Requests to {name} fail", "The errors come from {endpoint}, although it passes its checks.", "Check its log, or drain it.").withCondition(Problem.FAILING)),
-    ERRORS_FROM_LAST_ENDPOINT(error(Subject.APPLICATION, "Requests to {name} fail", "The errors come from {endpoint}, although it passes its checks.", "Check its log.").withCondition(Problem.FAILING)),
-    ERRORS_FROM_APPLICATION(error(Subject.APPLICATION, "Requests to {name} fail", "The application itself answers with errors.", "Check its log and the services that it depends on, such as a database.").withCondition(Problem.FAILING)),
-    RESPONSES_INVALID(error(Subject.APPLICATION, "Requests to {name} fail", "The application resets connections or sends invalid responses ({cause}).", "Set the protocol that the application speaks, such as https, or check its log.").withCondition(Problem.FAILING)),
-    RESPONSES_TIMED_OUT(error(Subject.APPLICATION, "Requests to {name} fail", "The application does not respond in time ({cause}).", "Make the application faster, or raise timeouts.first-byte.").withCondition(Problem.FAILING)),
-    APPLICATION_OVERLOADED(error(Subject.APPLICATION, "Requests to {name} fail", "The application receives more requests than it may handle at once ({cause}).", "Add an endpoint, or raise max-in-flight.").withCondition(Problem.FAILING)),
-    REQUESTS_NOT_FORWARDED(error(Subject.APPLICATION, "Requests to {name} fail", "The load balancer cannot complete the requests ({cause}).", "Run 'scrimp status {name}' to see the latest failures.").withCondition(Problem.FAILING)),
-    VERSION_STANDING_IN(warning(Subject.APPLICATION, "{name} is running on a standby version", "Version {description}.", "Restart the other version, or promote this one.").withCondition(Problem.VERSION)),
-    VERSION_ROLLED_BACK(warning(Subject.APPLICATION, "Version {version} of {name} was rolled back", "Version {description}.", "Stop this version, or promote it if the rollback was a false alarm.").withCondition(Problem.VERSION)),
-    APPLICATIONS_DRAINED(warning("drain", "{machine} is drained", "These applications are out of service: {applications}.", "Run 'scrimp drain --undo' to put them back into service.")),
-    HOST_NAME_UNRESOLVED(warning("host name", "{machine} cannot resolve {name}", "The name is no longer found, so its last known addresses remain in use.", "Correct the name in static-backends, or fix the DNS server.")),
-    DIRECTORIES_UNSUPPORTED(error(Subject.APPLICATION, "{name} cannot be served", "{machine} cannot serve {directory}, because Scrimp was built without the module files.", "Install a complete build.")),
-    CONNECTIONS_NOT_ACCEPTED(error(Subject.APPLICATION, "{name} cannot accept connections", "{machine} cannot accept connections ({error}).", "Raise the limit on open files (ulimit -n).")),
-    SOCKET_UNUSABLE(error(Subject.APPLICATION, "{name} cannot use its socket", "{machine} cannot use unix:{socket} ({error}).", "Start the program that listens on the socket, and allow the user {user} to write to it.")),
-    SOCKET_CLOSED(error(Subject.APPLICATION, "{name} is not listening", "The application does not answer at unix:{socket} on {machine} ({error}).", "Start the application.")),
-    SOCKET_BUSY(error(Subject.APPLICATION, "{name} is overloaded", "The application does not answer at unix:{socket} on {machine} ({error}).", "Give it more workers or a longer backlog.")),
-    PATH_IN_HOME_DIRECTORY(error(Subject.APPLICATION, "{name} is in a home directory", "{machine} cannot use {path} ({error}), because this service cannot see home directories.", "Move it elsewhere, for example to /srv.")),
-    LOCAL_CONNECTION_LIMIT(warning("files and sockets", "{machine} is refusing connections to files and sockets", "Most of the {limit} connections that fit into memory are in use.", "Give this process a larger heap.")),
-    BACKEND_NOT_RESPONDING(warning("backend", "The backend on {host} does not answer", "It has stopped responding at {address}.", "Check that the machine is running and that its network works.").withCondition(Problem.AWAY)),
+    APPLICATION_NOT_SERVED(
+            error(Subject.APPLICATION, "{name} is not served", "", "").withCondition(Problem.DOWN)),
+    APPLICATION_DEGRADED(warning(Subject.APPLICATION, "{name} works without {endpoint}", "", "")
+            .withCondition(Problem.DEGRADED)),
+    NO_ENDPOINT(error(
+            Subject.APPLICATION,
+            "{name} has no endpoint",
+            "It has no running instance.",
+            "Start its container or its backend, or renew its lease.")),
+    NO_ENDPOINT_ON_MACHINE(error(
+            Subject.APPLICATION,
+            "{name} has no endpoint",
+            "It has no running instance on {host}.",
+            "Start its container, if it has one. If the application was removed from that machine, this"
+                    + " problem clears within ten minutes.")),
+    MACHINE_AWAY(error(
+            Subject.APPLICATION,
+            "The machine of {name} is away",
+            "The backend on {host} is not connected.",
+            "Check that the machine is running, and start Scrimp on it. If it is gone for good, this problem"
+                    + " clears after a day.")),
+    INVITED_MACHINE_AWAY(error(
+            Subject.APPLICATION,
+            "The machine of {name} is away",
+            "The backend on {host} is not connected.",
+            "Check that the machine is running, and start Scrimp on it. If it is gone for good, run 'scrimp"
+                    + " revoke {member}'.")),
+    MACHINE_REVOKED(error(
+            Subject.APPLICATION,
+            "The machine of {name} was revoked",
+            "Its machine {host} was revoked.",
+            "Run the application on another machine. Otherwise this problem clears within ten minutes.")),
+    CONTAINER_MAY_RETURN(warning(
+            Subject.APPLICATION,
+            "{name} may only appear to be gone",
+            "The container engine on {host} is not responding. If the application is a container on that"
+                    + " machine, it will return when the engine does.",
+            "Fix the container engine first, and do not remove the application until then.")),
+    LAST_ENDPOINT_DRAINED(error(
+            Subject.APPLICATION,
+            "{name} has no endpoint in service",
+            "{endpoint} was taken out of service, and no other endpoint is left.",
+            "Put it back into service in the console or with 'scrimp drain --undo', or close the application"
+                    + " for maintenance.")),
+    PORT_CLOSED(error(
+            Subject.APPLICATION,
+            "{name} is not listening",
+            "Nothing is listening on {endpoint}.",
+            "Start the application, or correct its port.")),
+    REMOTE_PORT_CLOSED(error(
+            Subject.APPLICATION,
+            "{name} is not listening",
+            "Nothing is listening on {endpoint}.",
+            "Start the application, make it listen on {address}, or correct its port.")),
+    WRONG_LISTEN_ADDRESS(error(
+            Subject.APPLICATION,
+            "{name} listens on the wrong address",
+            "{endpoint} cannot be reached at {address}, because the application listens only on {actual}.",
+            "Make it listen on {address} too.")),
+    ENDPOINT_UNREACHABLE(error(
+            Subject.APPLICATION,
+            "{name} cannot be reached",
+            "{endpoint} cannot be reached.",
+            "Check that the application is running and listens on {address}, and open port {port} in the"
+                    + " firewall of its machine.")),
+    ENDPOINT_BEHIND_NAT(error(
+            Subject.APPLICATION,
+            "{name} cannot be reached",
+            "{endpoint} cannot be reached. Its machine appears to be behind a NAT, because it has the address"
+                    + " {address} but connects from {source}.",
+            "Set tunnel to auto on that machine, or forward the port and set advertise-address.")),
+    ENDPOINT_TUNNEL_GONE(error(
+            Subject.APPLICATION,
+            "{name} cannot be reached",
+            "{endpoint} cannot be reached, because the backend that provides its tunnel is gone.",
+            "Start Scrimp on that machine.")),
+    ENDPOINT_HANDSHAKE_FAILED(error(
+            Subject.APPLICATION,
+            "{name} cannot be reached over HTTPS",
+            "The TLS handshake with {endpoint} fails.",
+            "Check its certificate and the backend-tls setting. If it does not speak HTTPS, set its protocol"
+                    + " to http.")),
+    ENDPOINT_NOT_RESPONDING(error(
+            Subject.APPLICATION,
+            "{name} is not responding",
+            "{endpoint} accepts connections but does not answer.",
+            "Restart the application.")),
+    ENDPOINT_CLOSES_CONNECTIONS(error(
+            Subject.APPLICATION,
+            "{name} is not responding",
+            "{endpoint} closes connections without an answer.",
+            "Check the application's log. If it speaks HTTPS, set its protocol to https.")),
+    ENDPOINT_RETURNS_ERRORS(error(
+            Subject.APPLICATION,
+            "{name} returns errors",
+            "{endpoint} answers with server errors, unlike the other endpoints.",
+            "Check the application's log on that machine.")),
+    ENDPOINT_UNHEALTHY(error(
+            Subject.APPLICATION,
+            "{name} is unhealthy",
+            "{endpoint} fails its health check: {error}.",
+            "Fix the application, or correct its health setting if the check is wrong.")),
+    ALL_ENDPOINTS_UNHEALTHY(error(
+            Subject.APPLICATION,
+            "{name} is unhealthy",
+            "{endpoint} fails its health check: {error}. It is used anyway, because no endpoint is healthy.",
+            "Fix the application, or correct its health setting if the check is wrong.")),
+    ENDPOINT_NOT_STARTED(error(
+            Subject.APPLICATION,
+            "{name} could not be started",
+            "{endpoint} could not be started.",
+            "Run 'scrimp status' on its machine to see why.")),
+    ENDPOINT_NOT_READY(error(
+            Subject.APPLICATION,
+            "{name} is not ready",
+            "{endpoint} is not ready.",
+            "Run 'scrimp status' on its machine to see why.")),
+    ENDPOINT_IS_ADMIN_ADDRESS(error(
+            Subject.APPLICATION,
+            "{name} points to an admin address",
+            "{endpoint} is refused, because it is an admin address.",
+            "Correct the application's port, or change admin-address.")),
+    ENDPOINT_REPORTED_BY_TENANT(error(
+            Subject.APPLICATION,
+            "{name} needs attention",
+            "The tenant that runs {endpoint} reports, in its own words: \"{report}\"",
+            "")),
+    ENDPOINT_SENDS_SURPLUS(warning(
+                    Subject.APPLICATION,
+                    "{name} sends more than its responses declare",
+                    "{endpoint} sent surplus bytes after the end of a response, which another client could have"
+                            + " received. Its connections will not be reused for the next {minutes} minutes.",
+                    "Fix the application: Content-Length must count bytes rather than characters, a response to HEAD"
+                            + " must have no body, and the body of each request must be read. Until then, set reuse-connections:"
+                            + " false for it.")
+            .withCondition("surplus")),
+    ERRORS_FROM_ENDPOINT(error(
+                    Subject.APPLICATION,
+                    "Requests to {name} fail",
+                    "The errors come from {endpoint}, although it passes its checks.",
+                    "Check its log, or drain it.")
+            .withCondition(Problem.FAILING)),
+    ERRORS_FROM_LAST_ENDPOINT(error(
+                    Subject.APPLICATION,
+                    "Requests to {name} fail",
+                    "The errors come from {endpoint}, although it passes its checks.",
+                    "Check its log.")
+            .withCondition(Problem.FAILING)),
+    ERRORS_FROM_APPLICATION(error(
+                    Subject.APPLICATION,
+                    "Requests to {name} fail",
+                    "The application itself answers with errors.",
+                    "Check its log and the services that it depends on, such as a database.")
+            .withCondition(Problem.FAILING)),
+    RESPONSES_INVALID(error(
+                    Subject.APPLICATION,
+                    "Requests to {name} fail",
+                    "The application resets connections or sends invalid responses ({cause}).",
+                    "Set the protocol that the application speaks, such as https, or check its log.")
+            .withCondition(Problem.FAILING)),
+    RESPONSES_TIMED_OUT(error(
+                    Subject.APPLICATION,
+                    "Requests to {name} fail",
+                    "The application does not respond in time ({cause}).",
+                    "Make the application faster, or raise timeouts.first-byte.")
+            .withCondition(Problem.FAILING)),
+    APPLICATION_OVERLOADED(error(
+                    Subject.APPLICATION,
+                    "Requests to {name} fail",
+                    "The application receives more requests than it may handle at once ({cause}).",
+                    "Add an endpoint, or raise max-in-flight.")
+            .withCondition(Problem.FAILING)),
+    REQUESTS_NOT_FORWARDED(error(
+                    Subject.APPLICATION,
+                    "Requests to {name} fail",
+                    "The load balancer cannot complete the requests ({cause}).",
+                    "Run 'scrimp status {name}' to see the latest failures.")
+            .withCondition(Problem.FAILING)),
+    VERSION_STANDING_IN(warning(
+                    Subject.APPLICATION,
+                    "{name} is running on a standby version",
+                    "Version {description}.",
+                    "Restart the other version, or promote this one.")
+            .withCondition(Problem.VERSION)),
+    VERSION_ROLLED_BACK(warning(
+                    Subject.APPLICATION,
+                    "Version {version} of {name} was rolled back",
+                    "Version {description}.",
+                    "Stop this version, or promote it if the rollback was a false alarm.")
+            .withCondition(Problem.VERSION)),
+    APPLICATIONS_DRAINED(warning(
+            "drain",
+            "{machine} is drained",
+            "These applications are out of service: {applications}.",
+            "Run 'scrimp drain --undo' to put them back into service.")),
+    HOST_NAME_UNRESOLVED(warning(
+            "host name",
+            "{machine} cannot resolve {name}",
+            "The name is no longer found, so its last known addresses remain in use.",
+            "Correct the name in static-backends, or fix the DNS server.")),
+    DIRECTORIES_UNSUPPORTED(error(
+            Subject.APPLICATION,
+            "{name} cannot be served",
+            "{machine} cannot serve {directory}, because Scrimp was built without the module files.",
+            "Install a complete build.")),
+    CONNECTIONS_NOT_ACCEPTED(error(
+            Subject.APPLICATION,
+            "{name} cannot accept connections",
+            "{machine} cannot accept connections ({error}).",
+            "Raise the limit on open files (ulimit -n).")),
+    SOCKET_UNUSABLE(error(
+            Subject.APPLICATION,
+            "{name} cannot use its socket",
+            "{machine} cannot use unix:{socket} ({error}).",
+            "Start the program that listens on the socket, and allow the user {user} to write to it.")),
+    SOCKET_CLOSED(error(
+            Subject.APPLICATION,
+            "{name} is not listening",
+            "The application does not answer at unix:{socket} on {machine} ({error}).",
+            "Start the application.")),
+    SOCKET_BUSY(error(
+            Subject.APPLICATION,
+            "{name} is overloaded",
+            "The application does not answer at unix:{socket} on {machine} ({error}).",
+            "Give it more workers or a longer backlog.")),
+    PATH_IN_HOME_DIRECTORY(error(
+            Subject.APPLICATION,
+            "{name} is in a home directory",
+            "{machine} cannot use {path} ({error}), because this service cannot see home directories.",
+            "Move it elsewhere, for example to /srv.")),
+    LOCAL_CONNECTION_LIMIT(warning(
+            "files and sockets",
+            "{machine} is refusing connections to files and sockets",
+            "Most of the {limit} connections that fit into memory are in use.",
+            "Give this process a larger heap.")),
+    BACKEND_NOT_RESPONDING(warning(
+                    "backend",
+                    "The backend on {host} does not answer",
+                    "It has stopped responding at {address}.",
+                    "Check that the machine is running and that its network works.")
+            .withCondition(Problem.AWAY)),
     BACKEND_REPORTS_PROBLEM(warning("backend", "{machine} reports a problem", "This concerns {object}.", "")),
-    BACKEND_REPORT_UNKNOWN(warning("backend", "{machine} reports a problem", "The problem has the code {code}, which this version does not know.", "Run 'scrimp status' on {machine}.")),
-    BACKEND_REPORT_TRUNCATED(error("backend", "{machine} has further problems", "It has more problems than it can send to the load balancers.", "Run 'scrimp status' on {machine}.")),
-    TENANT_REPORTS_PROBLEM(warning("backend", "The tenant's backend {name} reports a problem", "In its own words: \"{report}\"", "")),
-    BALANCER_NOT_RESPONDING(warning("load balancer", "{name} does not answer", "The load balancer has stopped responding at {address}.", "Check that the machine is running and that its network works.").withCondition(Problem.AWAY)),
-    BALANCER_GONE(warning("load balancer", "The load balancer {name} is gone", "It left the cluster without shutting down properly.", "Restart it, or repair the network. If it is gone for good, send DELETE to"
- + " /api/v1/load-balancers/{id}.").withCondition(Problem.AWAY)),
-    BALANCER_ISOLATED(error("seeds", "{machine} cannot find its cluster", "This load balancer is alone and knows no announced application: {reason}.", "")),
-    CLUSTER_OPEN(error("cluster-secret", "Anybody can join the cluster", "The cluster has no secret, so anyone who can reach its port can join and take over any domain.", "Set the same cluster-secret on all members and restart them. 'scrimp secret' generates one.").withCondition("open")),
-    SEED_NOT_PUBLISHED(warning("seeds", "{machine} cannot publish its address", "New members may not find this load balancer: {error}.", "Correct provider-config, or give the load balancer write access to the seed source.").withCondition("unpublished")),
-    STANDARD_PORTS_UNAVAILABLE(warning("standard ports", "{machine} does not serve the standard ports", "The default listen port is {port}, because {errors}.", "Free the ports that are in use, and restart Scrimp. If permission is denied, run it as root or"
- + " set 'sysctl net.ipv4.ip_unprivileged_port_start=80'. To keep another port, give the applications"
- + " a listen-port.")),
-    PORT_IN_USE(error("listener", "Port {name} on {machine} is in use", "The {error}.", "Stop that program, or choose another port.")),
-    PORT_NOT_PERMITTED(error("listener", "Port {name} on {machine} requires privileges", "The {error}.", "Run Scrimp as root, run 'setcap cap_net_bind_service=+ep' on the java binary, or set 'sysctl"
- + " net.ipv4.ip_unprivileged_port_start=0'.")),
-    PORT_NOT_BOUND(error("listener", "Port {name} on {machine} cannot be opened", "The {error}.", "Check the address, or choose another port.")),
+    BACKEND_REPORT_UNKNOWN(warning(
+            "backend",
+            "{machine} reports a problem",
+            "The problem has the code {code}, which this version does not know.",
+            "Run 'scrimp status' on {machine}.")),
+    BACKEND_REPORT_TRUNCATED(error(
+            "backend",
+            "{machine} has further problems",
+            "It has more problems than it can send to the load balancers.",
+            "Run 'scrimp status' on {machine}.")),
+    TENANT_REPORTS_PROBLEM(
+            warning("backend", "The tenant's backend {name} reports a problem", "In its own words: \"{report}\"", "")),
+    BALANCER_NOT_RESPONDING(warning(
+                    "load balancer",
+                    "{name} does not answer",
+                    "The load balancer has stopped responding at {address}.",
+                    "Check that the machine is running and that its network works.")
+            .withCondition(Problem.AWAY)),
+    BALANCER_GONE(warning(
+                    "load balancer",
+                    "The load balancer {name} is gone",
+                    "It left the cluster without shutting down properly.",
+                    "Restart it, or repair the network. If it is gone for good, send DELETE to"
+                            + " /api/v1/load-balancers/{id}.")
+            .withCondition(Problem.AWAY)),
+    BALANCER_ISOLATED(error(
+            "seeds",
+            "{machine} cannot find its cluster",
+            "This load balancer is alone and knows no announced application: {reason}.",
+            "")),
+    CLUSTER_OPEN(error(
+                    "cluster-secret",
+                    "Anybody can join the cluster",
+                    "The cluster has no secret, so anyone who can reach its port can join and take over any domain.",
+                    "Set the same cluster-secret on all members and restart them. 'scrimp secret' generates one.")
+            .withCondition("open")),
+    SEED_NOT_PUBLISHED(warning(
+                    "seeds",
+                    "{machine} cannot publish its address",
+                    "New members may not find this load balancer: {error}.",
+                    "Correct provider-config, or give the load balancer write access to the seed source.")
+            .withCondition("unpublished")),
+    STANDARD_PORTS_UNAVAILABLE(warning(
+            "standard ports",
+            "{machine} does not serve the standard ports",
+            "The default listen port is {port}, because {errors}.",
+            "Free the ports that are in use, and restart Scrimp. If permission is denied, run it as root or"
+                    + " set 'sysctl net.ipv4.ip_unprivileged_port_start=80'. To keep another port, give the applications"
+                    + " a listen-port.")),
+    PORT_IN_USE(error(
+            "listener",
+            "Port {name} on {machine} is in use",
+            "The {error}.",
+            "Stop that program, or choose another port.")),
+    PORT_NOT_PERMITTED(error(
+            "listener",
+            "Port {name} on {machine} requires privileges",
+            "The {error}.",
+            "Run Scrimp as root, run 'setcap cap_net_bind_service=+ep' on the java binary, or set 'sysctl"
+                    + " net.ipv4.ip_unprivileged_port_start=0'.")),
+    PORT_NOT_BOUND(error(
+            "listener",
+            "Port {name} on {machine} cannot be opened",
+            "The {error}.",
+            "Check the address, or choose another port.")),
     HTTP3_UNAVAILABLE(error("listener", "{machine} cannot serve HTTP/3", "{error}.", "Turn off http3.")),
-    PROXY_SETTING_REJECTED(warning("upstream", "The proxy on {machine} rejected a setting", "The setting for {object} cannot be applied: {error}.", "")),
-    UDP_PORT_CONFLICT(error(Subject.APPLICATION, "{name} uses the same port as the load balancer", "The application and the load balancer cannot both use port {port}/udp on one machine.", "Change one of the two ports.")),
-    TUNNEL_TO_ADMIN_PORT(error("port", "Port {name} on {machine} cannot be tunnelled", "The port is this backend's admin address.", "Correct the application's port, or change admin-address.")),
-    TUNNEL_TO_BALANCER_DOWN(warning("tunnel to", "The tunnel from {machine} to {name} does not work", "The tunnel is down ({error}), so that load balancer cannot send requests through it.", "Check that the load balancer is reachable at this address and does not run an older version.")),
-    TUNNEL_FROM_BACKEND_DOWN(error("tunnel of", "The tunnel of {name} does not work", "The tunnel is down, so its applications get no requests.", "Run 'scrimp status' on that machine to see why.")),
-    TUNNEL_LIMIT_REACHED(error("tunnel of", "The tunnel of {name} was refused", "Its applications are not served, because a load balancer accepts at most {limit} tunnels, and at"
- + " most {token-limit} from join tokens with the same rights.", "Set tunnel to off on backends in a private network, and then restart this backend.")),
-    TOO_MANY_PROBLEMS(warning("list", "There are too many problems to list", "{count} more are omitted, and will appear when others are solved.", "").withCondition(Problem.FULL));
+    PROXY_SETTING_REJECTED(warning(
+            "upstream",
+            "The proxy on {machine} rejected a setting",
+            "The setting for {object} cannot be applied: {error}.",
+            "")),
+    UDP_PORT_CONFLICT(error(
+            Subject.APPLICATION,
+            "{name} uses the same port as the load balancer",
+            "The application and the load balancer cannot both use port {port}/udp on one machine.",
+            "Change one of the two ports.")),
+    TUNNEL_TO_ADMIN_PORT(error(
+            "port",
+            "Port {name} on {machine} cannot be tunnelled",
+            "The port is this backend's admin address.",
+            "Correct the application's port, or change admin-address.")),
+    TUNNEL_TO_BALANCER_DOWN(warning(
+            "tunnel to",
+            "The tunnel from {machine} to {name} does not work",
+            "The tunnel is down ({error}), so that load balancer cannot send requests through it.",
+            "Check that the load balancer is reachable at this address and does not run an older version.")),
+    TUNNEL_FROM_BACKEND_DOWN(error(
+            "tunnel of",
+            "The tunnel of {name} does not work",
+            "The tunnel is down, so its applications get no requests.",
+            "Run 'scrimp status' on that machine to see why.")),
+    TUNNEL_LIMIT_REACHED(error(
+            "tunnel of",
+            "The tunnel of {name} was refused",
+            "Its applications are not served, because a load balancer accepts at most {limit} tunnels, and at"
+                    + " most {token-limit} from join tokens with the same rights.",
+            "Set tunnel to off on backends in a private network, and then restart this backend.")),
+    TOO_MANY_PROBLEMS(warning(
+                    "list",
+                    "There are too many problems to list",
+                    "{count} more are omitted, and will appear when others are solved.",
+                    "")
+            .withCondition(Problem.FULL));
 
     private final Definition definition;
 

@@ -97,10 +97,10 @@ public final class LocalApplications implements Feature {
         return running == null ? Set.of() : running.failing();
     }
 
-    /** Replaces the addresses of its ports in a text by the directories and sockets, which people know. Takes no lock. */
-    public String withPaths(String text) {
+    /** Returns the directory or socket that is served at an address, or else the address. Takes no lock. */
+    public String label(String address) {
         LocalPorts running = ports;
-        return running == null ? text : running.withPaths(text);
+        return running == null ? address : running.label(address);
     }
 
     /** The directories and sockets by their ports. Takes no lock. */

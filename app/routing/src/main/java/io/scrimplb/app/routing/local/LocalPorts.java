@@ -26,7 +26,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -136,14 +135,13 @@ final class LocalPorts {
         return targets;
     }
 
-    String withPaths(String text) {
-        String shown = text;
-        for (Map.Entry<Served, LocalPort> one : current.entrySet()) {
-            shown = shown.replaceAll(
-                    "\\b127\\.0\\.0\\.1:" + one.getValue().number() + "\\b",
-                    Matcher.quoteReplacement(one.getKey().target().label()));
+    String label(String address) {
+        for (Map.Entry<Served, LocalPort> port : current.entrySet()) {
+            if (address.equals("127.0.0.1:" + port.getValue().number())) {
+                return port.getKey().target().label();
+            }
         }
-        return shown;
+        return address;
     }
 
     List<Problem> problems() {

@@ -67,7 +67,7 @@ public final class ProblemMonitor {
 
     private final ReportedProblems reported;
     private final HighErrorRate errorRate;
-    private final UnaryOperator<String> readable;
+    private final UnaryOperator<String> labels;
     private final ApplicationProblems applications = new ApplicationProblems();
     private final Problems problems = new Problems();
     private final Set<String> operatorHosts = new LinkedHashSet<>();
@@ -82,11 +82,11 @@ public final class ProblemMonitor {
     private volatile Set<Watched> unattendedAddresses = Set.of();
     private volatile Set<Watched> wayAddresses = Set.of();
 
-    /** @param readable replaces the addresses in a text that mean nothing to people */
-    public ProblemMonitor(ReportedProblems reported, HighErrorRate errorRate, UnaryOperator<String> readable) {
+    /** @param labels replaces an address that means nothing to people, and returns any other value unchanged */
+    public ProblemMonitor(ReportedProblems reported, HighErrorRate errorRate, UnaryOperator<String> labels) {
         this.reported = reported;
         this.errorRate = errorRate;
-        this.readable = readable;
+        this.labels = labels;
     }
 
     private record Watched(String address, boolean udp) {
@@ -169,8 +169,8 @@ public final class ProblemMonitor {
                         .collect(Collectors.toMap(
                                 MemberStatus::handle, ReportedProblems::displayName, (one, same) -> one));
         // A handle changes with each restart and means nothing to people, so the name of the machine is shown instead.
-        all.replaceAll(problem ->
-                problem.on(machine).withArguments(value -> names.getOrDefault(value, readable.apply(value))));
+        all.replaceAll(
+                problem -> problem.on(machine).withArguments(value -> names.getOrDefault(value, labels.apply(value))));
         problems.set(all);
         List<Problem> sorted = problems.get().stream().sorted(Problem.ORDER).toList();
         return new Result(judged, sorted);

@@ -9,8 +9,6 @@ import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The {@linkplain EndpointLabels labels} of the endpoints behind tunnels, for where only the address is known. Thread-safe; takes no lock. */
@@ -58,14 +56,5 @@ public final class TunnelLabels {
         }
         String label = present.getOrDefault(address, before.get(address));
         return label == null ? EndpointLabels.ofUnknown(address) : label;
-    }
-
-    /** Replaces all invented addresses in a text. */
-    public String inText(String text) {
-        return text.contains(EndpointLabels.TUNNEL)
-                ? Pattern.compile("\\[100:[0-9a-f:]+]:[0-9]+")
-                        .matcher(text)
-                        .replaceAll(found -> Matcher.quoteReplacement(of(found.group())))
-                : text;
     }
 }

@@ -23,7 +23,8 @@ class IsolationProblemTest {
 
     @Test
     void itKeepsItsTimeWhenTheReasonChanges() {
-        assertThat(afterTheGracePeriod().orElseThrow().message()).endsWith("knows no announced application: no answer.");
+        assertThat(afterTheGracePeriod().orElseThrow().message())
+                .endsWith("knows no announced application: no answer.");
 
         why = Optional.of("a member answers");
         Problem later = isolation.check().orElseThrow();

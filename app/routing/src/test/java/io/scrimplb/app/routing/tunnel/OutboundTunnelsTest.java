@@ -60,7 +60,8 @@ final class OutboundTunnelsTest {
             await().untilAsserted(() -> assertThat(problems(tunnels, later))
                     .singleElement()
                     .asString()
-                    .startsWith("tunnel to 127.0.0.1:" + port.getLocalPort() + " tunnel-to-balancer-down: The tunnel is down (it "));
+                    .startsWith("tunnel to 127.0.0.1:" + port.getLocalPort()
+                            + " tunnel-to-balancer-down: The tunnel is down (it "));
             assertThat(problems(tunnels, before.plusSeconds(4))).isEmpty();
             assertThat(tunnels.count()).isZero();
 

@@ -81,6 +81,7 @@ components:
               id: {type: string}
               state: {enum: [working, holding, done, failed], description: The restart may begin in the state holding}
               lines: {type: array, items: {type: string}, description: What has happened. The last line is the result}
+              warnings: {type: array, items: {type: string}, description: The lines that must not be overlooked}
               detail: {type: string, description: What it waits for}
     DeployDecision:
       description: The loser is withdrawn

@@ -202,14 +202,33 @@ components:
           items: {$ref: "#/components/schemas/StatusProblem"}
     StatusProblem:
       type: object
-      required: [object, severity, summary, message, since]
+      required: [code, object, subject, severity, summary, message, hint, since]
       properties:
+        code: {type: string, description: "Identifies the kind of problem, such as `application-down`. The reference page Problem codes lists all codes"}
+        subject:
+          type: object
+          description: The two parts of `object`
+          required: [kind, name]
+          properties:
+            kind: {type: string, description: "Such as `application`"}
+            name: {type: string, description: "Such as `blog`. Empty if a machine has only one object of this kind"}
         object: {type: string, description: "What has the problem, such as `application blog`, `backend web1` or `listener 443`"}
         severity: {enum: [error, warning], description: "An error means that clients get errors, or that something may be exposed"}
         summary: {type: string, description: "A short sentence, such as `blog is down`"}
         condition: {type: string, description: "For programs: `down`, `degraded`, `failing` or `version` for an application, `away` for a machine, `expiry` for a certificate or token. Others may occur"}
         endpoint: {type: string, description: "The address of the endpoint that is to blame, if others work"}
-        message: {type: string, description: "The cause and what to do"}
+        message: {type: string, description: "What is wrong, beginning with the messages of the causes"}
+        hint: {type: string, description: "What to do, beginning with the hints of the causes. May be empty"}
+        causes:
+          type: array
+          description: The problems that lead to this one
+          items:
+            type: object
+            required: [code, message, hint]
+            properties:
+              code: {type: string}
+              message: {type: string}
+              hint: {type: string}
         since: {$ref: "#/components/schemas/Time"}
     StatusMember:
       type: object

@@ -519,19 +519,18 @@ components:
         published: {$ref: "#/components/schemas/Time"}
         problem: {type: string}
         load-balancers: {$ref: "#/components/schemas/Names"}
-    Subject:
-      type: object
-      description: The two parts of `object`
-      required: [kind, name]
-      properties:
-        kind: {type: string, description: "Such as `application`"}
-        name: {type: string, description: "Such as `blog`. Empty if a machine has only one object of this kind"}
     Problem:
       type: object
       required: [code, object, subject, severity, summary, message, hint, since]
       properties:
         code: {type: string, description: "Identifies the kind of problem, such as `application-down`. The reference page Problem codes lists all codes"}
-        subject: {$ref: "#/components/schemas/Subject"}
+        subject:
+          type: object
+          description: The two parts of `object`
+          required: [kind, name]
+          properties:
+            kind: {type: string, description: "Such as `application`"}
+            name: {type: string, description: "Such as `blog`. Empty if a machine has only one object of this kind"}
         object: {type: string, description: "What has the problem, such as `application blog`, `backend web1` or `listener 443`"}
         severity: {enum: [error, warning], description: "An error means that clients get errors, or that something may be exposed"}
         summary: {type: string, description: "A short sentence, such as `blog is down`"}
@@ -561,5 +560,8 @@ components:
         revision: {type: string, description: That a change of the configuration has made}
         undo: {type: boolean, description: Whether that is still the current revision of its document}
         object: {type: string}
+        label: {type: string, description: What people call the object}
+        application: {type: string, description: The application that is affected}
+        machine: {type: string, description: The machine that is affected}
         message: {type: string}
         load-balancers: {$ref: "#/components/schemas/Names"}

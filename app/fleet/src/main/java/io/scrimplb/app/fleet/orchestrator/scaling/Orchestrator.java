@@ -205,7 +205,10 @@ public final class Orchestrator implements AutoCloseable {
     private void lead(ClusterView view, boolean round, boolean fresh, long now) {
         if (fresh) {
             emit(new ClusterEvent(
-                    Severity.INFO, "master-elected", "orchestrator", view.self().name() + " is the master"));
+                    Severity.INFO,
+                    "master-elected",
+                    ClusterEvent.Target.named("orchestrator"),
+                    view.self().name() + " is the master"));
         }
         if (round || fresh) {
             collector.refreshOffers();

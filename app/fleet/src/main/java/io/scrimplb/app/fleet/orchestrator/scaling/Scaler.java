@@ -344,10 +344,10 @@ final class Scaler {
     }
 
     private ClusterEvent info(String kind, String message) {
-        return new ClusterEvent(Severity.INFO, kind, group.name(), message);
+        return new ClusterEvent(Severity.INFO, kind, ClusterEvent.Target.named(group.name()), message);
     }
 
     private ClusterEvent warning(String kind, String message) {
-        return new ClusterEvent(Severity.WARNING, kind, group.name(), message);
+        return new ClusterEvent(Severity.WARNING, kind, ClusterEvent.Target.named(group.name()), message);
     }
 }

@@ -74,7 +74,10 @@ class CertificateMonitorTest {
                 .map(Problem::details)
                 .singleElement()
                 .asString()
-                .contains("soon.test:443: The certificate expires at", "old.test:443: The certificate expired at", "wrong.test:443: The certificate is for other names")
+                .contains(
+                        "soon.test:443: The certificate expires at",
+                        "old.test:443: The certificate expired at",
+                        "wrong.test:443: The certificate is for other names")
                 .doesNotContain("good.test", "wild.test", "more");
     }
 
