@@ -18,4 +18,10 @@ final class MembershipArchitectureTest {
         PACKAGES.checkUsers("io.netty..", "", "transport");
         PACKAGES.checkUsers("org.jgroups..", "transport", "jgroups");
     }
+
+    @Test
+    void theClassesOfTheTransportAndOfTheProtocolStackHaveNoCycles() {
+        PACKAGES.checkNoClassCycles("transport");
+        PACKAGES.checkNoClassCycles("jgroups");
+    }
 }

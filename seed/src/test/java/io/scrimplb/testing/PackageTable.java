@@ -12,6 +12,9 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import java.net.http.HttpClient;
 import java.util.Arrays;
 import java.util.List;
@@ -96,6 +99,30 @@ public final class PackageTable {
                 .should()
                 .accessClassesThat()
                 .haveNameMatching(".*URLConnection")
+                .check(classes);
+    }
+
+    /** Fails if the classes of a package depend on each other in a cycle. A nested class counts as part of its top-level class. */
+    public void checkNoClassCycles(String relativeName) {
+        String name = absolute(relativeName)[0];
+        SliceAssignment topLevelClasses = new SliceAssignment() {
+            @Override
+            public SliceIdentifier getIdentifierOf(JavaClass type) {
+                return type.getPackageName().equals(name)
+                        ? SliceIdentifier.of(
+                                type.getBaseComponentType().getName().replaceFirst("[$].*", ""))
+                        : SliceIdentifier.ignore();
+            }
+
+            @Override
+            public String getDescription() {
+                return "the classes of " + name;
+            }
+        };
+        SlicesRuleDefinition.slices()
+                .assignedFrom(topLevelClasses)
+                .should()
+                .beFreeOfCycles()
                 .check(classes);
     }
 

@@ -29,7 +29,6 @@ final class ConnectionWriter {
      */
     record Waiting(@Nullable UUID to, byte[] message) {}
 
-    private final ControlCodec codec;
     private final SendBudget budget;
     private final Deque<Waiting> waiting = new ArrayDeque<>();
     private int waitingBytes;
@@ -43,8 +42,7 @@ final class ConnectionWriter {
     /**
      * @param budget shared by all connections
      */
-    ConnectionWriter(ControlCodec codec, SendBudget budget) {
-        this.codec = codec;
+    ConnectionWriter(SendBudget budget) {
         this.budget = budget;
     }
 
@@ -60,18 +58,18 @@ final class ConnectionWriter {
 
     /** The same for content that is no {@link ControlMessage}. Any thread. */
     void sendLast(Channel channel, byte[] content) {
-        channel.writeAndFlush(FrameCodec.encode(channel.alloc(), FrameCodec.CONTROL, content, 0, content.length))
+        channel.writeAndFlush(Frames.encode(channel.alloc(), Frames.CONTROL, content, 0, content.length))
                 .addListener(ChannelFutureListener.CLOSE);
     }
 
     private ByteBuf frame(Channel channel, ControlMessage message) {
-        byte[] bytes = codec.encode(message);
-        return FrameCodec.encode(channel.alloc(), FrameCodec.CONTROL, bytes, 0, bytes.length);
+        byte[] bytes = ControlCodec.encode(message);
+        return Frames.encode(channel.alloc(), Frames.CONTROL, bytes, 0, bytes.length);
     }
 
     /** Sends a frame. Returns false and drops it if the other side does not read. Any thread. */
     boolean send(Channel channel, byte kind, byte[] message, int offset, int length) {
-        int bytes = FRAME_OVERHEAD_BYTES + FrameCodec.HEADER_BYTES + length;
+        int bytes = FRAME_OVERHEAD_BYTES + Frames.HEADER_BYTES + length;
         if (!channel.isWritable() || !budget.enter(unsentBytes, bytes)) {
             return false;
         }
@@ -79,7 +77,7 @@ final class ConnectionWriter {
         if (length > BlackHoleDetector.SMALL_BYTES) {
             bigMessageNanos = System.nanoTime();
         }
-        channel.writeAndFlush(FrameCodec.encode(channel.alloc(), kind, message, offset, length))
+        channel.writeAndFlush(Frames.encode(channel.alloc(), kind, message, offset, length))
                 .addListener(done -> budget.leave(unsentBytes, bytes));
         return true;
     }
@@ -117,7 +115,7 @@ final class ConnectionWriter {
         releaseWaitingBytes();
         for (Waiting next = waiting.poll(); next != null; next = waiting.poll()) {
             if (next.to() == null || next.to().equals(member)) {
-                send(channel, FrameCodec.MESSAGE, next.message(), 0, next.message().length);
+                send(channel, Frames.MESSAGE, next.message(), 0, next.message().length);
             }
         }
     }

@@ -6,17 +6,14 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All connections of this member: those that are being opened, the open ones, and the addresses that it dials. Each
- * connection reports here what becomes of it. On the event loop, unless a method says otherwise.
+ * All connections of this member: those that are being opened, the open ones, and the addresses that it dials.
+ * On the event loop, unless a method says otherwise.
  */
 final class Connections {
 
@@ -58,9 +55,7 @@ final class Connections {
     private final OpenConnections open;
     private final DialAttempts dials = new DialAttempts();
     private final RefusalLog refusals = new RefusalLog();
-    private final LongAdder refusedFrames = new LongAdder();
     private long partialBytes;
-    private @Nullable Relays relays;
     private volatile @Nullable Events events;
     private volatile boolean closing;
 
@@ -74,15 +69,6 @@ final class Connections {
     /** Sets who gets what arrives from now on; null drops it. Any thread. */
     void attach(@Nullable Events next) {
         events = next;
-    }
-
-    /** Sets who gets relay frames. Call it before the first connection. */
-    void attachRelays(Relays next) {
-        relays = next;
-    }
-
-    Relays relays() {
-        return Objects.requireNonNull(relays);
     }
 
     /** From now on, connections that end are not reported. Any thread. */
@@ -125,18 +111,12 @@ final class Connections {
         return dialled == null ? open.withMemberAt(address) : dialled;
     }
 
+    RefusalLog refusals() {
+        return refusals;
+    }
+
     DialAttempts dials() {
         return dials;
-    }
-
-    /** Connections that were refused, or closed for what arrived over them. Any thread. */
-    long refusedConnections() {
-        return refusals.count();
-    }
-
-    /** Frames of open connections that were refused. Any thread. */
-    long refusedFrames() {
-        return refusedFrames.sum();
     }
 
     /** Whether a member is in the view. Any thread. */
@@ -160,16 +140,8 @@ final class Connections {
         }
     }
 
-    void connected(InetSocketAddress address) {
-        dials.connected(address);
-    }
-
     void advanced(MemberConnection newcomer, HandshakeLimit.Stage from, HandshakeLimit.Stage to) {
         newcomers.advance(newcomer, from, to);
-    }
-
-    void refused(@Nullable InetAddress from, String why) {
-        refusals.refused(from, why);
     }
 
     void opened(MemberConnection connection) {
@@ -188,12 +160,6 @@ final class Connections {
         if (to != null) {
             to.received(from, message);
         }
-    }
-
-    /** A frame of an open connection was refused. */
-    void refusedFrame(@Nullable InetAddress from, String why) {
-        refusedFrames.increment();
-        refusals.refused(from, why);
     }
 
     /** More bytes of incomplete frames are buffered, or fewer if the number is negative. */
@@ -216,9 +182,6 @@ final class Connections {
                 to.lost(connection.peer());
             }
             to.disconnected(connection.peer());
-        }
-        if (connection.openedNanos() != 0 && directWith(connection.peer().id()) == null) {
-            relays().relayGone(connection.peer().id());
         }
     }
 
@@ -243,9 +206,8 @@ final class Connections {
         }
     }
 
-    /** Closes connections that are over a time limit, checks the links, and logs what was refused. Call it regularly. */
-    void sweep(LinkMonitor links, Optional<TrustMonitor> trust) {
-        long now = System.nanoTime();
+    /** Closes connections that have exceeded a time limit, and logs recent refusals. Must be called regularly. */
+    void sweep(long now) {
         for (MemberConnection connection : List.copyOf(opening)) {
             if (connection.overdue(now)) {
                 connection.abort();
@@ -254,9 +216,7 @@ final class Connections {
             }
         }
         open.sweep(now);
-        trust.ifPresent(monitor -> monitor.sweep(now));
         dials.sweep(now);
-        links.check();
         refusals.log();
     }
 }

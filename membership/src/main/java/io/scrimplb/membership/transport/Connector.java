@@ -2,17 +2,17 @@ package io.scrimplb.membership.transport;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
-import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Opens connections to other members, accepts theirs, and sets up the pipeline of each. On the event loop. */
+/** Opens TCP connections to other members and accepts their connections. Runs on the event loop. */
 final class Connector {
     /** Time to connect, ms. */
     private static final int CONNECT_MILLIS = 3_000;
@@ -20,39 +20,16 @@ final class Connector {
     /** An attempt that took this long has waited at least as long as the longest pause. */
     private static final long WAITED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /**
-     * Bytes that a channel buffers for a side that does not read. Above the second number nothing more is accepted,
-     * until there are fewer than the first.
-     */
-    private static final WriteBufferWaterMark WRITE_BUFFER = new WriteBufferWaterMark(2 * 1024 * 1024, 4 * 1024 * 1024);
-
-    /** Relayed newcomers count as one source, so that many of them displace only each other. */
-    private static final InetAddress ALL_RELAYS = new InetSocketAddress(0).getAddress();
-
     private final EventLoop loop;
     private final Connections connections;
-    private final JoinPolicy policy;
-    private final TlsHandshakes handshakes;
-    private final @Nullable Tunnels tunnels;
-    private final ControlCodec codec = new ControlCodec();
-    private final SendBudget budget = new SendBudget();
+    private final ConnectionFactory factory;
+    private final Relays relays;
 
-    /**
-     * @param loop of every connection
-     * @param connections gets each new connection, and hears what becomes of it
-     * @param tunnels null in a cluster without a secret
-     */
-    Connector(
-            EventLoop loop,
-            Connections connections,
-            JoinPolicy policy,
-            TlsHandshakes handshakes,
-            @Nullable Tunnels tunnels) {
+    Connector(EventLoop loop, Connections connections, ConnectionFactory factory, Relays relays) {
         this.loop = loop;
         this.connections = connections;
-        this.policy = policy;
-        this.handshakes = handshakes;
-        this.tunnels = tunnels;
+        this.factory = factory;
+        this.relays = relays;
     }
 
     /**
@@ -72,9 +49,9 @@ final class Connector {
     }
 
     private MemberConnection connect(InetSocketAddress address, DialAttempts.Dial dial) {
-        Pipeline pipeline = new Pipeline(address, null);
-        dial.connection = pipeline.connection;
-        connections.dialling(pipeline.connection);
+        MemberConnection connection = factory.direct(address);
+        dial.connection = connection;
+        connections.dialling(connection);
         new Bootstrap()
                 .disableResolver()
                 .group(loop)
@@ -83,27 +60,29 @@ final class Connector {
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        pipeline.addTo(channel);
+                        addHandlers(channel, connection);
                     }
                 })
                 .connect(address)
                 .addListener(done -> {
                     if (!done.isSuccess()) {
                         // Without a free socket, this listener runs on another thread.
-                        loop.execute(() -> unreachable(address, dial, pipeline, done.cause()));
+                        loop.execute(() -> unreachable(address, dial, connection, done.cause()));
                     }
                 });
-        return pipeline.connection;
+        return connection;
     }
 
     /**
      * An attempt that got no answer needs no pause. If more messages came meanwhile, the next one begins at once with
      * the last of them. So a member notices within two seconds that the network is back, however rarely it sends.
      */
-    private void unreachable(InetSocketAddress address, DialAttempts.Dial dial, Pipeline failed, Throwable cause) {
-        ConnectionWriter.Waiting last = failed.writer.lastOfSeveral();
-        failed.connection.unreachable(cause);
-        boolean waited = System.nanoTime() - failed.connection.createdNanos() > WAITED_NANOS;
+    private void unreachable(
+            InetSocketAddress address, DialAttempts.Dial dial, MemberConnection failed, Throwable cause) {
+        ConnectionWriter.Waiting last = failed.writer().lastOfSeveral();
+        failed.fail(DialResult.unreachable(cause));
+        connections.closed(failed);
+        boolean waited = System.nanoTime() - failed.createdNanos() > WAITED_NANOS;
         if (waited && last != null && dial.connection == null && !connections.closing()) {
             connect(address, dial).sendWhenOpen(last.to(), last.message());
         }
@@ -111,48 +90,46 @@ final class Connector {
 
     /** Takes a new incoming connection, from anybody. */
     void accepted(Channel channel) {
-        Pipeline pipeline = new Pipeline(null, null);
-        pipeline.addTo(channel);
-        connections.accepted(pipeline.connection, ((InetSocketAddress) channel.remoteAddress()).getAddress());
+        MemberConnection connection = factory.direct(null);
+        addHandlers(channel, connection);
+        connections.accepted(connection, ((InetSocketAddress) channel.remoteAddress()).getAddress());
     }
 
-    /** Takes a new connection through a relay, whichever side has opened it. */
-    void relayed(RelayedChannel channel) {
-        Pipeline pipeline = new Pipeline(null, channel);
-        if (channel.dialled()) {
-            connections.dialling(pipeline.connection);
-        } else {
-            connections.accepted(pipeline.connection, ALL_RELAYS);
-        }
-        pipeline.addTo(channel);
-        loop.register(channel);
+    private void addHandlers(Channel channel, MemberConnection connection) {
+        factory.addHandlers(channel, connection);
+        channel.pipeline().addLast(new RelayHandler(connection));
     }
 
-    /** The handlers of one connection. */
-    private final class Pipeline {
-        private final ConnectionWriter writer = new ConnectionWriter(codec, budget);
+    /** Lets a TCP connection carry relayed connections. */
+    private final class RelayHandler extends ChannelInboundHandlerAdapter {
         private final MemberConnection connection;
-        private final ControlHandler control;
 
-        Pipeline(@Nullable InetSocketAddress target, @Nullable RelayedChannel circuit) {
-            connection = new MemberConnection(connections, writer, target, circuit);
-            control = new ControlHandler(connection, writer, policy, handshakes, tunnels, codec);
+        RelayHandler(MemberConnection connection) {
+            this.connection = connection;
         }
 
-        void addTo(Channel channel) {
-            channel.config().setOption(ChannelOption.TCP_NODELAY, true);
-            channel.config().setWriteBufferWaterMark(WRITE_BUFFER);
-            channel.config().setRecvByteBufAllocator(new ReadSizes());
-            channel.pipeline().addLast(new ProtocolDetector(connection, control, tunnels));
-            if (connection.dialled() && handshakes.secured()) {
-                // For an accepted connection, ProtocolDetector adds it after the first byte.
-                channel.pipeline().addLast(TlsHandshakes.HANDLER, handshakes.client());
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object message) {
+            if (!(message instanceof FrameDecoder.RelayTraffic traffic)) {
+                ctx.fireChannelRead(message);
+            } else if (traffic.inTransit()) {
+                relays.forward(connection, traffic.frame()).ifPresent(Connector.this::dial);
+            } else {
+                relays.received(connection, traffic.frame());
             }
-            channel.pipeline()
-                    .addLast(new FrameCodec(connection, control, connections))
-                    .addLast(control)
-                    // Last, because it closes the connection for whatever the others throw.
-                    .addLast(connection);
+        }
+
+        @Override
+        public void channelInactive(ChannelHandlerContext ctx) {
+            if (connection.openedNanos() != 0
+                    && connections.directWith(connection.peer().id()) == null) {
+                relays.relayGone(connection.peer().id());
+            }
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+            connection.failed(cause);
         }
     }
 }

@@ -45,7 +45,7 @@ final class ControlCodec {
             .with(ProtocolVersions.class, Versions.class, Versions::of, Versions::toProtocolVersions)
             .with(ControlMessage.Self.class, MemberJson.class, MemberJson::of, MemberJson::toSelf);
 
-    private final JsonTrees mapper = new JsonTrees(StreamReadConstraints.builder()
+    private static final JsonTrees JSON = new JsonTrees(StreamReadConstraints.builder()
             .maxDocumentLength(MAX_BYTES)
             .maxNestingDepth(DEPTH)
             .maxStringLength(STRING_CHARS)
@@ -53,21 +53,23 @@ final class ControlCodec {
             .maxNumberLength(NUMBER_CHARS)
             .build());
 
-    byte[] encode(ControlMessage message) {
+    private ControlCodec() {}
+
+    static byte[] encode(ControlMessage message) {
         try {
-            return mapper.writeValueAsBytes(BINDING.toTree(message, ControlMessage.class));
+            return JSON.writeValueAsBytes(BINDING.toTree(message, ControlMessage.class));
         } catch (JsonProcessingException e) {
             throw new IllegalStateException("cannot write a control frame", e);
         }
     }
 
-    ControlMessage decode(byte[] bytes, int offset, int length) throws BadFrameException {
+    static ControlMessage decode(byte[] bytes, int offset, int length) throws BadFrameException {
         if (length > MAX_BYTES) {
             throw new BadFrameException("a control frame of " + length + " bytes");
         }
         JsonNode json;
         try {
-            json = mapper.readTree(bytes, offset, length);
+            json = JSON.readTree(bytes, offset, length);
         } catch (IOException e) {
             throw new BadFrameException("a control frame that is not JSON");
         }

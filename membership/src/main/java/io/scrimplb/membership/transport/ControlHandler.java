@@ -17,20 +17,21 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
+import java.util.Optional;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the control frames of one connection. After the TLS handshake, the side that connected introduces itself and
- * the other one answers; later either may say goodbye. Tells the {@link MemberConnection} the result. On the event
- * loop.
+ * Drives the life cycle of one connection, and records each step in {@link Connections}. After the TLS handshake, the side that connected
+ * introduces itself with a control frame and the other side answers. Later, either side may say goodbye. Runs on the event loop.
  */
 final class ControlHandler extends ChannelInboundHandlerAdapter {
     private final MemberConnection connection;
-    private final ConnectionWriter writer;
+    private final Connections connections;
     private final JoinPolicy policy;
     private final TlsHandshakes handshakes;
+    private final Optional<TrustMonitor> trust;
     private final @Nullable Tunnels tunnels;
-    private final ControlCodec codec;
     private final int generation;
     private boolean begun;
 
@@ -42,25 +43,46 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
 
     ControlHandler(
             MemberConnection connection,
-            ConnectionWriter writer,
+            Connections connections,
             JoinPolicy policy,
             TlsHandshakes handshakes,
-            @Nullable Tunnels tunnels,
-            ControlCodec codec) {
+            Optional<TrustMonitor> trust,
+            @Nullable Tunnels tunnels) {
         this.connection = connection;
-        this.writer = writer;
+        this.connections = connections;
         this.policy = policy;
         this.handshakes = handshakes;
+        this.trust = trust;
         this.tunnels = tunnels;
-        this.codec = codec;
         this.generation = handshakes.generation();
     }
 
     @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+        connection.attach(ctx.channel());
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        connection.failed(cause);
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) {
+        connection.channelClosed();
+        connections.closed(connection);
+        ctx.fireChannelInactive();
+    }
+
+    @Override
     public void channelActive(ChannelHandlerContext ctx) throws Exception {
+        InetSocketAddress target = connection.target();
+        if (target != null) {
+            connections.dials().connected(target);
+        }
         super.channelActive(ctx);
         if (!handshakes.secured()) {
-            begin(ctx.channel());
+            begin();
         }
     }
 
@@ -73,7 +95,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
                 connection.failed(handshake.cause());
                 InetSocketAddress target = connection.target();
                 if (target != null && TlsHandshakes.outcomeOf(handshake.cause()) == DialResult.Outcome.OTHER_SECRET) {
-                    handshakes.monitor().ifPresent(monitor -> monitor.otherSecretAt(target));
+                    trust.ifPresent(monitor -> monitor.otherSecretAt(target));
                 }
             }
         }
@@ -92,7 +114,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
             connection.failed(e);
             return;
         }
-        if (tunnels != null && !connection.relayed() && Tunnels.PROTOCOL.equals(tls.applicationProtocol())) {
+        if (tunnels != null && !connection.relayed() && TunnelTls.PROTOCOL.equals(tls.applicationProtocol())) {
             if (handshakes.isRevoked(proof)) {
                 connection.bad("a tunnel of a member that is revoked");
             } else {
@@ -104,17 +126,17 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
             connection.bad("it did not choose the cluster's protocol by ALPN");
             return;
         }
-        connection.advance(HandshakeLimit.Stage.PROVED);
-        begin(ctx.channel());
+        connections.advanced(connection, HandshakeLimit.Stage.HANDSHAKE, HandshakeLimit.Stage.PROVED);
+        begin();
     }
 
-    private void begin(Channel channel) {
+    private void begin() {
         if (begun || connection.closed()) {
             return;
         }
         begun = true;
         if (connection.dialled()) {
-            writer.send(channel, policy.hello());
+            connection.send(policy.hello());
         }
     }
 
@@ -124,18 +146,18 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
             enroll(channel, applicant, content);
             return;
         }
-        ControlMessage message = codec.decode(content, 0, content.length);
+        ControlMessage message = ControlCodec.decode(content, 0, content.length);
         boolean introducing = begun && !connection.open();
         if (message instanceof ControlMessage.Goodbye && connection.open()) {
             connection.closedByOther();
         } else if (message instanceof ControlMessage.Certificates renewed && connection.open()) {
-            handshakes.monitor().ifPresent(monitor -> monitor.shown(connection, renewed.chain()));
+            trust.ifPresent(monitor -> monitor.shown(connection, renewed.chain()));
         } else if (message instanceof ControlMessage.Hello hello && !connection.dialled() && introducing) {
             hello(channel, hello);
         } else if (message instanceof ControlMessage.Welcome welcome && connection.dialled() && introducing) {
-            welcome(welcome);
+            welcome(channel, welcome);
         } else if (message instanceof ControlMessage.Refused refused && connection.dialled() && introducing) {
-            connection.fail(DialResult.refused(refused.reason(), refused.detail()));
+            connection.fail(new DialResult(refused.reason().outcome(), refused.detail()));
         } else {
             throw new BadFrameException("an unexpected control frame");
         }
@@ -144,24 +166,31 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
     /** The connection stays a newcomer, under the limits for strangers. */
     private void enroll(Channel channel, Applicant asking, byte[] request) {
         applicant = null;
-        handshakes.monitor().map(TrustMonitor::enrollments).ifPresent(answers -> {
-            var unused = answers.apply(asking, request).thenAccept(answer -> writer.sendLast(channel, answer));
+        trust.map(TrustMonitor::enrollments).ifPresent(answers -> {
+            var unused = answers.apply(asking, request)
+                    .thenAccept(answer -> connection.writer().sendLast(channel, answer));
         });
     }
 
-    private void opened(ControlMessage.Self other, Grant grant, @Nullable InetAddress remote) {
+    private void opened(Channel channel, ControlMessage.Self other, Grant grant, @Nullable InetAddress remote) {
         VerifiedMember proved = proof;
         connection.opened(
                 RemoteMember.of(other, grant, proved == null ? CredentialRef.NONE : proved.credential(), remote));
+        if (!connection.open()) {
+            return;
+        }
+        channel.pipeline().remove(ProtocolDetector.class);
+        connections.opened(connection);
+        connection.writer().sendWaiting(channel, other.id());
         if (proved != null && connection.open()) {
-            handshakes.monitor().ifPresent(monitor -> monitor.opened(connection, proved, generation));
+            trust.ifPresent(monitor -> monitor.opened(connection, proved, generation));
         }
     }
 
     private void hello(Channel channel, ControlMessage.Hello hello) {
         if (handshakes.isRevoked(proof)) {
             lockOut(hello.self(), false);
-            refuse(RefusalReason.REVOKED, "");
+            connection.refuse(RefusalReason.REVOKED, "");
             return;
         }
         JoinPolicy.Decision decision = policy.decide(hello, proof);
@@ -169,15 +198,13 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
             if (decision.refusal() == RefusalReason.TOKEN_EXPIRED) {
                 lockOut(hello.self(), true);
             }
-            refuse(decision.refusal(), decision.detail());
+            connection.refuse(decision.refusal(), decision.detail());
             return;
         }
-        handshakes
-                .monitor()
-                .ifPresent(monitor -> monitor.lockedOut.accepted(hello.self().name(), remoteText()));
+        trust.ifPresent(monitor -> monitor.lockedOut.accepted(hello.self().name(), remoteText()));
         ControlMessage.Welcome welcome = policy.welcome(hello.versions(), handshakes.certificateFor(proof));
-        writer.send(channel, welcome);
-        opened(hello.self(), decision.grant(), connection.remote());
+        connection.send(welcome);
+        opened(channel, hello.self(), decision.grant(), connection.remote());
     }
 
     private void lockOut(ControlMessage.Self other, boolean expired) {
@@ -188,7 +215,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
                     other.name(),
                     remoteText(),
                     proved.grant().joinsUntil().filter(end -> expired));
-            handshakes.monitor().ifPresent(monitor -> monitor.lockedOut.refused(machine, System.nanoTime()));
+            trust.ifPresent(monitor -> monitor.lockedOut.refused(machine, System.nanoTime()));
         }
     }
 
@@ -197,7 +224,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         return remote == null ? "an unknown address" : remote.getHostAddress();
     }
 
-    private void welcome(ControlMessage.Welcome welcome) {
+    private void welcome(Channel channel, ControlMessage.Welcome welcome) {
         if (handshakes.isRevoked(proof)) {
             connection.fail(DialResult.of(DialResult.Outcome.CONNECTION_REFUSED));
             return;
@@ -205,7 +232,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         JoinPolicy.Decision decision = policy.decide(welcome, proof);
         if (decision.refusal() != null) {
             connection.report("a member that is not what it says");
-            connection.fail(DialResult.refused(decision.refusal(), decision.detail()));
+            connection.fail(new DialResult(decision.refusal().outcome(), decision.detail()));
             return;
         }
         byte[] certificate = welcome.certificate();
@@ -214,10 +241,11 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         }
         boolean limited = decision.grant().role().isPresent();
         opened(
+                channel,
                 welcome.self(),
                 decision.grant(),
                 limited && isOfThisHost(connection.remote())
-                        ? connection.knownSource(welcome.self().id())
+                        ? knownSource(welcome.self().id())
                         : connection.remote());
     }
 
@@ -234,11 +262,9 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Tells the other side why it is refused, and closes the connection. */
-    void refuse(RefusalReason reason, String detail) {
-        if (!connection.closed()) {
-            connection.report("refused: " + reason.label());
-            connection.closeAfter(new ControlMessage.Refused(reason, detail));
-        }
+    /** Returns the IP address of a member according to another direct connection, or null if there is no such connection. */
+    private @Nullable InetAddress knownSource(UUID member) {
+        MemberConnection other = connections.directWith(member);
+        return other == null ? null : other.peer().remote();
     }
 }

@@ -70,8 +70,4 @@ public record DialResult(Outcome outcome, String detail) {
         boolean refused = cause instanceof ConnectException && !(cause instanceof ConnectTimeoutException);
         return of(refused ? Outcome.CONNECTION_REFUSED : Outcome.NO_ANSWER);
     }
-
-    static DialResult refused(RefusalReason reason, String detail) {
-        return new DialResult(reason.outcome(), detail);
-    }
 }

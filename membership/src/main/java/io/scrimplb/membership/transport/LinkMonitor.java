@@ -39,6 +39,9 @@ import org.slf4j.LoggerFactory;
 final class LinkMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(LinkMonitor.class);
 
+    /** The interval at which {@link #check} must be called. An idle network has no other timer. */
+    static final long CHECK_MILLIS = 500;
+
     /** Time between two checks while a search is new, ms. A direct answer has that long to come first. */
     private static final long SOON_MILLIS = 50;
 
@@ -113,16 +116,13 @@ final class LinkMonitor {
     private volatile long timeoutNanos = TimeUnit.SECONDS.toNanos(3);
     private volatile List<BrokenLink> broken = List.of();
 
-    LinkMonitor(Role own, EventLoop loop, Connections connections, Connector connector) {
+    LinkMonitor(Role own, EventLoop loop, Connections connections, Connector connector, Relays relays) {
         this.own = own;
         this.loop = loop;
         this.connections = connections;
         this.connector = connector;
-        this.relays = new Relays(connections, connector, this::reached);
-    }
-
-    Relays relays() {
-        return relays;
+        this.relays = relays;
+        relays.onReached(this::reached);
     }
 
     /** See {@link MemberNetwork#setHeartbeats}. Any thread. */
@@ -135,7 +135,7 @@ final class LinkMonitor {
     long quietMillis(UUID member) {
         MemberConnection connection = connections.with(member);
         if (connection == null) {
-            return MemberNetwork.SWEEP_MILLIS;
+            return CHECK_MILLIS;
         }
         return own == Role.LOAD_BALANCER && MemberAddress.isLoadBalancer(member)
                 ? QUIET_LOAD_BALANCERS_MILLIS
@@ -146,7 +146,7 @@ final class LinkMonitor {
     private long pingAfterNanos(MemberConnection connection) {
         return !connections.isViewed(connection.peer())
                 ? quietNanos
-                : TimeUnit.MILLISECONDS.toNanos(quietMillis(connection.peer().id()) + MemberNetwork.SWEEP_MILLIS);
+                : TimeUnit.MILLISECONDS.toNanos(quietMillis(connection.peer().id()) + CHECK_MILLIS);
     }
 
     /** Members of the view that this one reaches only through a relay. Any thread. */

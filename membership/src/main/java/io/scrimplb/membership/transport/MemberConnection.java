@@ -1,8 +1,6 @@
 package io.scrimplb.membership.transport;
 
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.DecoderException;
 import io.scrimplb.membership.TokenBucket;
 import java.io.IOException;
@@ -19,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * The state of one connection to another member: opening, open or closed, who the other member is, and how the
  * connection ended. On the event loop, unless a method says otherwise.
  */
-final class MemberConnection extends ChannelInboundHandlerAdapter {
+final class MemberConnection {
     private static final Logger LOG = LoggerFactory.getLogger(MemberConnection.class);
 
     /** Time to deliver the last control frame. */
@@ -39,7 +37,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
         CLOSED
     }
 
-    private final Connections all;
+    private final RefusalLog refusals;
     private final ConnectionWriter writer;
     private final @Nullable InetSocketAddress target;
     private final @Nullable RelayedChannel circuit;
@@ -47,7 +45,6 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
     private final TokenBucket answers = new TokenBucket(ANSWER_BURST, ANSWER_REFILL_MILLIS);
     private final long createdNanos = System.nanoTime();
     private State state = State.OPENING;
-    private HandshakeLimit.Stage stage = HandshakeLimit.Stage.SILENT;
     private @Nullable Channel channel;
     private volatile @Nullable RemoteMember peer;
     private DialResult result = DialResult.UNKNOWN;
@@ -56,16 +53,15 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
     private boolean orderly;
 
     /**
-     * @param all hears what becomes of this connection
      * @param target address that this member dials; null for an incoming or a relayed connection
      * @param circuit null for a direct connection
      */
     MemberConnection(
-            Connections all,
+            RefusalLog refusals,
             ConnectionWriter writer,
             @Nullable InetSocketAddress target,
             @Nullable RelayedChannel circuit) {
-        this.all = all;
+        this.refusals = refusals;
         this.circuit = circuit;
         this.writer = writer;
         this.target = target;
@@ -96,7 +92,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
     /** Sends a ping, unless one is under way. */
     void ping(long now) {
         if (liveness.beginPing(now)) {
-            send(FrameCodec.PING, new byte[0]);
+            send(Frames.PING, new byte[0]);
         }
     }
 
@@ -162,7 +158,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
     /** Sends a message. Returns false and drops it if the other side does not read. Any thread. */
     boolean send(byte[] message, int offset, int length) {
         Channel out = channel;
-        return out != null && writer.send(out, FrameCodec.MESSAGE, message, offset, length);
+        return out != null && writer.send(out, Frames.MESSAGE, message, offset, length);
     }
 
     void send(ControlMessage message) {
@@ -186,15 +182,15 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
         return state != State.CLOSED && writer.sendWhenOpen(to, message);
     }
 
-    /** An incoming connection reached the next stage. */
-    void advance(HandshakeLimit.Stage to) {
-        if (!dialled() && to.compareTo(stage) > 0) {
-            all.advanced(this, stage, to);
-            stage = to;
-        }
+    ConnectionWriter writer() {
+        return writer;
     }
 
-    /** Both sides have introduced themselves. */
+    void attach(Channel attached) {
+        channel = attached;
+    }
+
+    /** Opens the connection after both sides have introduced themselves. Closes it instead if a relay has announced a different member. */
     void opened(RemoteMember member) {
         if (circuit != null && !circuit.circuit().member().equals(member.id())) {
             bad("a relay that names another member");
@@ -205,14 +201,23 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
         result = DialResult.of(DialResult.Outcome.MEMBER);
         openedNanos = System.nanoTime();
         liveness.answered(openedNanos);
-        Channel out = channel;
-        if (out != null && out.pipeline().get(ProtocolDetector.class) != null) {
-            out.pipeline().remove(ProtocolDetector.class);
+    }
+
+    /** Tells the peer why it is refused, and closes the connection. */
+    void refuse(RefusalReason reason, String detail) {
+        if (!closed()) {
+            report("refused: " + reason.label());
+            closeAfter(new ControlMessage.Refused(reason, detail));
         }
-        all.opened(this);
-        if (out != null) {
-            writer.sendWaiting(out, member.id());
+    }
+
+    /** Records that the channel has closed. */
+    void channelClosed() {
+        if (state == State.OPENING && dialled()) {
+            // The peer closed the connection without answering, so it is restarting or has too many connections.
+            result = DialResult.of(DialResult.Outcome.CONNECTED);
         }
+        ended();
     }
 
     /** Gives up the channel without closing it. Returns false if it is closed already. */
@@ -222,7 +227,6 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
         }
         channel = null;
         ended();
-        all.closed(this);
         return true;
     }
 
@@ -237,7 +241,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Sends a last control frame and closes the connection. */
-    void closeAfter(ControlMessage last) {
+    private void closeAfter(ControlMessage last) {
         Channel out = channel;
         if (out != null) {
             ended();
@@ -268,7 +272,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
     /** The other side broke the protocol: counts and logs it, and closes the connection. */
     void bad(String what) {
         if (state == State.OPEN) {
-            all.refusedFrame(remote(), what);
+            refusals.refusedFrame(remote(), what);
         } else if (state != State.CLOSED) {
             report(what);
         }
@@ -279,13 +283,7 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
 
     /** Counts it as a refused connection. */
     void report(String why) {
-        all.refused(remote(), why);
-    }
-
-    /** TCP could not connect. */
-    void unreachable(Throwable cause) {
-        fail(DialResult.unreachable(cause));
-        all.closed(this);
+        refusals.refused(remote(), why);
     }
 
     /** The channel or one of its handlers failed. */
@@ -347,13 +345,6 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
         return target == null ? null : target.getAddress();
     }
 
-    /** Where another open connection has shown a member to be; null if none has. */
-    @Nullable
-    InetAddress knownSource(UUID member) {
-        MemberConnection other = all.directWith(member);
-        return other == null ? null : other.peer().remote();
-    }
-
     /** IP address at this end; null if there is none. */
     @Nullable
     InetAddress local() {
@@ -372,36 +363,5 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
                         && out.remoteAddress() instanceof InetSocketAddress remote
                 ? Optional.of(new BlackHoleDetector.Suspect(local, remote, liveness.readNanos()))
                 : Optional.empty();
-    }
-
-    @Override
-    public void handlerAdded(ChannelHandlerContext ctx) throws Exception {
-        super.handlerAdded(ctx);
-        channel = ctx.channel();
-    }
-
-    @Override
-    public void channelActive(ChannelHandlerContext ctx) throws Exception {
-        if (target != null) {
-            all.connected(target);
-        }
-        super.channelActive(ctx);
-    }
-
-    @Override
-    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        failed(cause);
-    }
-
-    @Override
-    public void channelInactive(ChannelHandlerContext ctx) throws Exception {
-        boolean answered = result.outcome() != DialResult.Outcome.UNKNOWN || state == State.CLOSED;
-        if (!answered && dialled()) {
-            // It closed the connection without an answer: it restarts, or has too many connections.
-            result = DialResult.of(DialResult.Outcome.CONNECTED);
-        }
-        super.channelInactive(ctx);
-        ended();
-        all.closed(this);
     }
 }

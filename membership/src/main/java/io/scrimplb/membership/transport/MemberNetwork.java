@@ -36,8 +36,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class MemberNetwork implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberNetwork.class);
-    /** The only timer of an idle member's network. */
-    static final long SWEEP_MILLIS = 500;
 
     private static final long CLOSE_MILLIS = 250;
     /** Time for the event loop to end, ms. {@link #close} does not wait for all of it. */
@@ -47,6 +45,7 @@ public final class MemberNetwork implements AutoCloseable {
     private final ClusterEventLoops group;
     private final EventLoop loop;
     private final TlsHandshakes handshakes;
+    private final Optional<TrustMonitor> trust;
     private final Channel server;
     private final ControlMessage.Self self;
     private final ExtendedUUID address;
@@ -65,6 +64,7 @@ public final class MemberNetwork implements AutoCloseable {
         this.group = group;
         this.loop = group.next();
         this.handshakes = new TlsHandshakes(credentials);
+        this.trust = credentials == null ? Optional.empty() : Optional.of(new TrustMonitor(credentials));
         this.server = ClusterPort.bind(spec, loop, this::accepted);
         InetSocketAddress bound = (InetSocketAddress) server.localAddress();
         InetAddress at = spec.advertiseAddress() == null ? spec.bindAddress() : spec.advertiseAddress();
@@ -75,24 +75,26 @@ public final class MemberNetwork implements AutoCloseable {
         this.self = new ControlMessage.Self(
                 id, spec.role(), MemberAddress.decode(address).orElseThrow().name(), new InetSocketAddress(at, port));
         this.connections = new Connections(id);
-        this.tunnels = credentials == null ? null : new Tunnels(credentials, handshakes, connections);
-        this.connector = new Connector(
-                loop,
-                connections,
-                new JoinPolicy(spec.clusterName(), versions, self, Clock.systemUTC()),
-                handshakes,
-                tunnels);
-        this.links = new LinkMonitor(spec.role(), loop, connections, connector);
-        connections.attachRelays(links.relays());
+        this.tunnels =
+                credentials == null ? null : new Tunnels(credentials, handshakes, trust.orElseThrow(), connections);
+        JoinPolicy policy = new JoinPolicy(spec.clusterName(), versions, self, Clock.systemUTC());
+        ConnectionFactory factory = new ConnectionFactory(connections, policy, handshakes, trust, tunnels);
+        Relays relays = new Relays(loop, connections, factory);
+        this.connector = new Connector(loop, connections, factory, relays);
+        this.links = new LinkMonitor(spec.role(), loop, connections, connector, relays);
         // Not earlier: a connection needs everything above.
         server.config().setAutoRead(true);
         this.watch = new NetworkWatch(loop, connections, listenAddresses(spec));
-        loop.scheduleWithFixedDelay(this::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+        loop.scheduleWithFixedDelay(
+                this::sweep, LinkMonitor.CHECK_MILLIS, LinkMonitor.CHECK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void sweep() {
         try {
-            connections.sweep(links, handshakes.monitor());
+            long now = System.nanoTime();
+            connections.sweep(now);
+            trust.ifPresent(monitor -> monitor.sweep(now));
+            links.check();
             afterSweep.run();
             watch.sweep();
         } catch (RuntimeException e) {
@@ -168,7 +170,7 @@ public final class MemberNetwork implements AutoCloseable {
 
     /** Empty in a cluster without a secret. */
     public Optional<TrustPort> trust() {
-        return handshakes.monitor().map(TrustPort.class::cast);
+        return trust.map(TrustPort.class::cast);
     }
 
     /** Where others connect to this member. */
@@ -212,12 +214,12 @@ public final class MemberNetwork implements AutoCloseable {
 
     /** Connections that were refused, or closed for what arrived over them. */
     public long refusedConnections() {
-        return connections.refusedConnections();
+        return connections.refusals().count();
     }
 
     /** Frames of open connections that were refused. */
     public long refusedFrames() {
-        return connections.refusedFrames();
+        return connections.refusals().frameCount();
     }
 
     /** Messages that were dropped because there was no connection, or because the other side did not read. */

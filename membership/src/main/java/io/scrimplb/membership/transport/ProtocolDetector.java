@@ -24,15 +24,15 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     private static final int PLAIN = 0;
 
     private final MemberConnection connection;
-    private final ControlHandler control;
+    private final Connections connections;
     private final @Nullable Tunnels tunnels;
     private boolean detected;
     private int bytes;
 
     /** @param tunnels null in a cluster without a secret */
-    ProtocolDetector(MemberConnection connection, ControlHandler control, @Nullable Tunnels tunnels) {
+    ProtocolDetector(MemberConnection connection, Connections connections, @Nullable Tunnels tunnels) {
         this.connection = connection;
-        this.control = control;
+        this.connections = connections;
         this.tunnels = tunnels;
     }
 
@@ -58,7 +58,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
                 connection.bad("bytes that no member sends");
                 return;
             }
-            connection.advance(HandshakeLimit.Stage.HANDSHAKE);
+            connections.advanced(connection, HandshakeLimit.Stage.SILENT, HandshakeLimit.Stage.HANDSHAKE);
             if (tls != (tunnels != null)) {
                 ReferenceCountUtil.release(msg);
                 refuse();
@@ -66,7 +66,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
             }
             if (tunnels != null && !connection.dialled()) {
                 // Not earlier: a silent connection costs almost nothing this way.
-                ctx.pipeline().addAfter(ctx.name(), TlsHandshakes.HANDLER, tunnels.server());
+                ctx.pipeline().addAfter(ctx.name(), TlsHandshakes.HANDLER, tunnels.server(MAX_BYTES));
             }
         }
         ctx.fireChannelRead(msg);
@@ -80,7 +80,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
         if (connection.dialled()) {
             connection.fail(DialResult.of(secured ? DialResult.Outcome.NO_SECRET : DialResult.Outcome.SECRET_WANTED));
         } else {
-            control.refuse(secured ? RefusalReason.SECRET_WANTED : RefusalReason.NO_SECRET, "");
+            connection.refuse(secured ? RefusalReason.SECRET_WANTED : RefusalReason.NO_SECRET, "");
         }
     }
 }

@@ -22,7 +22,7 @@ final class ReceiveBudget {
     /** For one sender, bytes. */
     static final long SENDER_BYTES = Math.min(4L << 20, TOTAL_BYTES / 2);
     /** For one sender with a join token, bytes. Two of the largest frames. */
-    static final long TOKEN_SENDER_BYTES = 2L * FrameCodec.MAX_MESSAGE_BYTES;
+    static final long TOKEN_SENDER_BYTES = 2L * Frames.MAX_MESSAGE_BYTES;
     /** For all senders with join tokens, bytes. Leaves room for the others. */
     static final long TOKENS_BYTES = TOTAL_BYTES / 4;
     /** Heap that a message takes in addition to its bytes. */

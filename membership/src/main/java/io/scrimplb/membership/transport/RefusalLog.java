@@ -9,13 +9,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Counts what was refused on the cluster port, and logs it at most once a minute: any public port is scanned all the
- * time, which must not fill the log. On the event loop, except for {@link #count}.
+ * time, which must not fill the log. On the event loop, except for the two counters.
  */
 final class RefusalLog {
     private static final Logger LOG = LoggerFactory.getLogger(RefusalLog.class);
     private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final LongAdder count = new LongAdder();
+    private final LongAdder frames = new LongAdder();
     private long logged;
     private @Nullable Long loggedNanos;
     private @Nullable InetAddress last;
@@ -24,6 +25,16 @@ final class RefusalLog {
     /** Any thread. */
     long count() {
         return count.sum();
+    }
+
+    /** Returns the number of frames that were refused on open connections. */
+    long frameCount() {
+        return frames.sum();
+    }
+
+    void refusedFrame(@Nullable InetAddress from, String reason) {
+        frames.increment();
+        refused(from, reason);
     }
 
     void refused(@Nullable InetAddress from, String reason) {

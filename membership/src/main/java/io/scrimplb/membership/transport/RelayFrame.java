@@ -23,7 +23,7 @@ record RelayFrame(
         int sequence,
         @Nullable InetAddress seenAt,
         byte[] data) {
-    /** Most data in one frame, bytes. The frame stays below {@link FrameCodec#MAX_NEWCOMER_BYTES}. */
+    /** Most data in one frame, bytes. The frame stays below {@link Frames#MAX_NEWCOMER_BYTES}. */
     static final int MAX_DATA_BYTES = 8 * 1024;
 
     private static final int FIXED_BYTES = 1 + 16 + Long.BYTES + Integer.BYTES + 1;

@@ -1,5 +1,6 @@
 package io.scrimplb.membership.transport;
 
+import io.netty.channel.EventLoop;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TokenBucket;
 import io.scrimplb.membership.transport.RelayFrame.Type;
@@ -9,6 +10,7 @@ import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.WeakHashMap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -42,6 +44,9 @@ final class Relays {
     /** All circuits through relays with join tokens, and all through the others. */
     private static final int MAX_CIRCUITS = 1_024;
 
+    /** Incoming relayed connections count as a single source, so a flood of them cannot displace direct connections. */
+    private static final InetAddress ALL_RELAYS = new InetSocketAddress(0).getAddress();
+
     /**
      * A member has answered a probe.
      *
@@ -50,23 +55,29 @@ final class Relays {
     record Route(RemoteMember relay, UUID member, @Nullable InetAddress seenAt) {}
 
     private final Connections connections;
-    private final Connector connector;
-    private final Consumer<Route> whenReached;
+    private final EventLoop loop;
+    private final ConnectionFactory factory;
     private final Map<Circuit, End> ends = new HashMap<>();
     private final Map<MemberConnection, TokenBucket> tokenFrames = new WeakHashMap<>();
     private final TokenBucket allTokenFrames = new TokenBucket(TOKENS_BURST, 1);
+    private Consumer<Route> whenReached = route -> {};
 
     private record End(RelayedChannel channel, boolean throughToken) {}
 
-    Relays(Connections connections, Connector connector, Consumer<Route> whenReached) {
+    Relays(EventLoop loop, Connections connections, ConnectionFactory factory) {
+        this.loop = loop;
         this.connections = connections;
-        this.connector = connector;
-        this.whenReached = whenReached;
+        this.factory = factory;
+    }
+
+    /** Sets the listener for answers to {@link #probe}. */
+    void onReached(Consumer<Route> listener) {
+        whenReached = listener;
     }
 
     /** Asks whether a relay reaches a member. Only the member answers. */
     void probe(UUID relay, UUID member) {
-        send(relay, FrameCodec.TO_RELAY, RelayFrame.of(Type.PROBE, member, 0));
+        send(relay, Frames.TO_RELAY, RelayFrame.of(Type.PROBE, member, 0));
     }
 
     /** Opens a connection, unless there is one on this route. Returns whether it did. */
@@ -75,31 +86,35 @@ final class Relays {
                 route.relay().id(), route.member(), ThreadLocalRandom.current().nextLong());
         if (ends.keySet().stream().anyMatch(other -> sameRoute(circuit, other))
                 || !send(
-                        circuit.relay(),
-                        FrameCodec.TO_RELAY,
-                        RelayFrame.of(Type.OPEN, route.member(), circuit.number()))) {
+                        circuit.relay(), Frames.TO_RELAY, RelayFrame.of(Type.OPEN, route.member(), circuit.number()))) {
             return false;
         }
         open(route, circuit, true);
         return true;
     }
 
-    /** Passes on a frame as the relay. */
-    void forward(MemberConnection from, RelayFrame frame) {
+    /**
+     * Forwards a frame between two other members.
+     *
+     * @return the address of the destination if the caller should connect to it, so that the next probe can be forwarded
+     */
+    Optional<InetSocketAddress> forward(MemberConnection from, RelayFrame frame) {
         RemoteMember sender = from.peer();
         boolean fromLoadBalancer = sender.role() == Role.LOAD_BALANCER;
         if (!(fromLoadBalancer || MemberAddress.isLoadBalancer(frame.member()))
                 || (sender.restricted() && !withinLimit(from))
-                || send(frame.member(), FrameCodec.FROM_RELAY, frame.from(sender))) {
-            return;
+                || send(frame.member(), Frames.FROM_RELAY, frame.from(sender))) {
+            return Optional.empty();
         }
         InetSocketAddress address = connections.addressInView(frame.member());
         if (frame.type() == Type.PROBE && fromLoadBalancer && !sender.restricted() && address != null) {
-            // Backends have no connections with each other. The next probe finds this one.
-            connector.dial(address);
-        } else if (frame.type() == Type.DATA) {
-            send(sender.id(), FrameCodec.FROM_RELAY, RelayFrame.of(Type.CLOSE, frame.member(), frame.circuit()));
+            // Backends have no connections with each other.
+            return Optional.of(address);
         }
+        if (frame.type() == Type.DATA) {
+            send(sender.id(), Frames.FROM_RELAY, RelayFrame.of(Type.CLOSE, frame.member(), frame.circuit()));
+        }
+        return Optional.empty();
     }
 
     private boolean withinLimit(MemberConnection from) {
@@ -173,15 +188,22 @@ final class Relays {
     private void open(Route route, Circuit circuit, boolean dialled) {
         // An address of the relay's own host may mean another host here.
         InetAddress seenAt = ControlHandler.isOfThisHost(route.seenAt()) ? null : route.seenAt();
-        RelayedChannel channel = new RelayedChannel(
-                circuit, dialled, seenAt, frame -> send(circuit.relay(), FrameCodec.TO_RELAY, frame));
+        RelayedChannel channel =
+                new RelayedChannel(circuit, dialled, seenAt, frame -> send(circuit.relay(), Frames.TO_RELAY, frame));
         ends.put(circuit, new End(channel, route.relay().restricted()));
         channel.closeFuture().addListener(closed -> ends.remove(circuit));
-        connector.relayed(channel);
+        MemberConnection connection = factory.relayed(channel);
+        if (dialled) {
+            connections.dialling(connection);
+        } else {
+            connections.accepted(connection, ALL_RELAYS);
+        }
+        factory.addHandlers(channel, connection);
+        loop.register(channel);
     }
 
     private void answer(Circuit circuit, Type type) {
-        send(circuit.relay(), FrameCodec.TO_RELAY, RelayFrame.of(type, circuit.member(), circuit.number()));
+        send(circuit.relay(), Frames.TO_RELAY, RelayFrame.of(type, circuit.member(), circuit.number()));
     }
 
     private boolean send(UUID to, byte kind, RelayFrame frame) {

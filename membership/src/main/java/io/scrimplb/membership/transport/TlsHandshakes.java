@@ -11,7 +11,6 @@ import io.scrimplb.membership.trust.VerifiedMember;
 import java.nio.channels.ClosedChannelException;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
@@ -47,7 +46,6 @@ final class TlsHandshakes implements AutoCloseable {
     private static final int MAX_CAUSES = 8;
 
     private final @Nullable Credentials credentials;
-    private final @Nullable TrustMonitor monitor;
     private final ThreadPoolExecutor serverThreads = threads(SERVER_THREADS);
     private final ThreadPoolExecutor clientThreads = threads(CLIENT_THREADS);
 
@@ -57,12 +55,6 @@ final class TlsHandshakes implements AutoCloseable {
      */
     TlsHandshakes(@Nullable Credentials credentials) {
         this.credentials = credentials;
-        this.monitor = credentials == null ? null : new TrustMonitor(credentials);
-    }
-
-    /** Empty in a cluster without a secret. */
-    Optional<TrustMonitor> monitor() {
-        return Optional.ofNullable(monitor);
     }
 
     /** As {@link Credentials#generation}. */

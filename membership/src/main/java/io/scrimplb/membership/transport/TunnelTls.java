@@ -28,6 +28,9 @@ import javax.net.ssl.SSLParameters;
  * compiler, which small processes do without. Stateless.
  */
 final class TunnelTls {
+    /** The ALPN name of the tunnel protocol. */
+    static final String PROTOCOL = "scrimp-tunnel";
+
     private TunnelTls() {}
 
     static SSLEngine server(Credentials credentials) throws SSLException {
@@ -61,7 +64,7 @@ final class TunnelTls {
                         ApplicationProtocolConfig.Protocol.ALPN,
                         ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
                         ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
-                        Tunnels.PROTOCOL))
+                        PROTOCOL))
                 .build();
         try {
             // The engine of a handler decrypts several records in one call, and takes parts of records.
@@ -91,7 +94,7 @@ final class TunnelTls {
             }
             if (!handshake.isSuccess()) {
                 refuse(ctx, "the handshake failed: " + TlsHandshakes.describe(handshake.cause()));
-            } else if (!Tunnels.PROTOCOL.equals(tls.applicationProtocol()) || !admit()) {
+            } else if (!PROTOCOL.equals(tls.applicationProtocol()) || !admit()) {
                 refuse(ctx, "it is no load balancer of this cluster");
             } else {
                 ctx.pipeline().remove(this);

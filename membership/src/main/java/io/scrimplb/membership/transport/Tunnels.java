@@ -30,17 +30,17 @@ import org.jspecify.annotations.Nullable;
  * strangers. Then it leaves the cluster's event loop, where its traffic would delay heartbeats. Thread-safe.
  */
 final class Tunnels implements TunnelPort {
-    /** Name in ALPN. */
-    static final String PROTOCOL = "scrimp-tunnel";
 
     private final Credentials credentials;
     private final TlsHandshakes handshakes;
+    private final TrustMonitor trust;
     private final Connections connections;
     private volatile @Nullable BiConsumer<String, Channel> taker;
 
-    Tunnels(Credentials credentials, TlsHandshakes handshakes, Connections connections) {
+    Tunnels(Credentials credentials, TlsHandshakes handshakes, TrustMonitor trust, Connections connections) {
         this.credentials = credentials;
         this.handshakes = handshakes;
+        this.trust = trust;
         this.connections = connections;
     }
 
@@ -59,22 +59,18 @@ final class Tunnels implements TunnelPort {
     @Override
     public void secure(Channel channel) {
         try {
-            TunnelTls.addClient(credentials, channel, proof -> watch(channel, proof));
+            TunnelTls.addClient(credentials, channel, proof -> trust.tunnelOpened(channel, proof));
         } catch (SSLException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private void watch(Channel tunnel, VerifiedMember proof) {
-        handshakes.monitor().ifPresent(monitor -> monitor.tunnelOpened(tunnel, proof));
-    }
-
     /** The first handler for TLS on a connection that was accepted. */
-    ChannelHandler server() {
-        return new EngineChoice();
+    ChannelHandler server(int maxHelloBytes) {
+        return new EngineChoice(maxHelloBytes);
     }
 
-    /** Passes on a connection that has chosen {@link #PROTOCOL}. On the event loop. */
+    /** Passes on a connection that has chosen {@link TunnelTls#PROTOCOL}. On the event loop. */
     void proved(MemberConnection connection, Channel channel, VerifiedMember proof) {
         BiConsumer<String, Channel> to = taker;
         // Later, because the handlers are in the middle of a read.
@@ -84,6 +80,7 @@ final class Tunnels implements TunnelPort {
                 channel.close();
                 return;
             }
+            connections.closed(connection);
             for (ChannelHandler handler : List.copyOf(channel.pipeline().toMap().values())) {
                 if (!(handler instanceof SslHandler)) {
                     channel.pipeline().remove(handler);
@@ -95,21 +92,21 @@ final class Tunnels implements TunnelPort {
             channel.deregister()
                     .addListener(done -> channel.eventLoop().execute(() -> {
                         to.accept(member, channel);
-                        watch(channel, proof);
+                        trust.tunnelOpened(channel, proof);
                     }));
         });
     }
 
     /** Chooses the TLS engine by the client's first message. A wrong choice makes ALPN fail, nothing worse, so a search is enough. */
     private final class EngineChoice extends SslClientHelloHandler<String> {
-        EngineChoice() {
-            super(ProtocolDetector.MAX_BYTES);
+        EngineChoice(int maxHelloBytes) {
+            super(maxHelloBytes);
         }
 
         @Override
         protected Future<String> lookup(ChannelHandlerContext ctx, @Nullable ByteBuf hello) {
             return ctx.executor()
-                    .newSucceededFuture(Stream.of(PROTOCOL, EnrollmentClient.PROTOCOL)
+                    .newSucceededFuture(Stream.of(TunnelTls.PROTOCOL, EnrollmentClient.PROTOCOL)
                             .filter(name -> hello != null && ByteBufUtil.indexOf(bytes(name), hello) >= 0)
                             .findFirst()
                             .orElse(ControlCodec.APPLICATION_PROTOCOL));
@@ -123,11 +120,9 @@ final class Tunnels implements TunnelPort {
         protected void onLookupComplete(ChannelHandlerContext ctx, Future<String> protocol) throws SSLException {
             BiConsumer<String, Channel> to = taker;
             SslHandler tls = switch (protocol.getNow()) {
-                case PROTOCOL -> to == null ? null : handshakes.server(TunnelTls.server(credentials));
+                case TunnelTls.PROTOCOL -> to == null ? null : handshakes.server(TunnelTls.server(credentials));
                 case EnrollmentClient.PROTOCOL ->
-                    handshakes.monitor().map(TrustMonitor::enrollments).isEmpty()
-                            ? null
-                            : handshakes.server(credentials.enrollmentEngine());
+                    trust.enrollments() == null ? null : handshakes.server(credentials.enrollmentEngine());
                 default -> handshakes.server();
             };
             if (tls == null) {

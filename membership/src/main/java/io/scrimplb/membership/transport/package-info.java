@@ -15,6 +15,10 @@
  *       link is broken; see {@code LinkMonitor}.
  * </ul>
  *
+ * <p>The classes form layers without cycles. {@code MemberConnection} is the state of one connection, and {@code Connections} is the table
+ * of all connections. The Netty handlers, which {@code ConnectionFactory} assembles, update both. {@code Relays} runs these handlers over
+ * relay frames, {@code Connector} runs them over TCP, and {@code LinkMonitor} chooses between the two paths.
+ *
  * <p>Nothing that arrives is trusted. Connections that are not open yet are limited in number, time and bytes. Frames
  * are limited by their length and by every length inside them. The first malformed frame closes the connection.
  */

@@ -16,7 +16,7 @@ class ConnectionWriterTest {
             public void flush(ChannelHandlerContext ctx) {}
         });
 
-        new ConnectionWriter(new ControlCodec(), budget).send(stuck, FrameCodec.PONG, new byte[0], 0, 0);
+        new ConnectionWriter(budget).send(stuck, Frames.PONG, new byte[0], 0, 0);
 
         assertThat(budget.total()).isGreaterThan(ConnectionWriter.FRAME_OVERHEAD_BYTES);
         stuck.finishAndReleaseAll();

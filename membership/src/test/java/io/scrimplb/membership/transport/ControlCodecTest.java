@@ -22,17 +22,15 @@ class ControlCodecTest {
     private static final String MEMBER =
             "{\"id\":\"00000000-0000-4000-8000-00000000000a\",\"role\":\"lb\",\"name\":\"x\",\"address\":\"::1\",\"port\":1}";
 
-    private final ControlCodec codec = new ControlCodec();
-
     private ControlMessage decode(String text) throws BadFrameException {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        return codec.decode(bytes, 0, bytes.length);
+        return ControlCodec.decode(bytes, 0, bytes.length);
     }
 
     private ControlMessage again(ControlMessage control) throws BadFrameException {
-        byte[] bytes = codec.encode(control);
+        byte[] bytes = ControlCodec.encode(control);
         assertThat(bytes.length).isLessThanOrEqualTo(ControlCodec.MAX_BYTES);
-        return codec.decode(bytes, 0, bytes.length);
+        return ControlCodec.decode(bytes, 0, bytes.length);
     }
 
     @Test

@@ -4,7 +4,6 @@ package io.scrimplb.membership.transport;
 public final class ControlFuzz {
     private static final long FIXED_BYTES = 64 * 1024;
     private static final long FACTOR = 400;
-    private static final ControlCodec CODEC = new ControlCodec();
 
     private ControlFuzz() {}
 
@@ -20,14 +19,14 @@ public final class ControlFuzz {
     private static void read(byte[] input) {
         ControlMessage read;
         try {
-            read = CODEC.decode(input, 0, input.length);
+            read = ControlCodec.decode(input, 0, input.length);
         } catch (BadFrameException e) {
             return;
         }
-        byte[] written = CODEC.encode(read);
+        byte[] written = ControlCodec.encode(read);
         ControlMessage again;
         try {
-            again = CODEC.decode(written, 0, written.length);
+            again = ControlCodec.decode(written, 0, written.length);
         } catch (BadFrameException e) {
             if (written.length > ControlCodec.MAX_BYTES) {
                 // Escape sequences can make it longer than before.

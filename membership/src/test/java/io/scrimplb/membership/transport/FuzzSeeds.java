@@ -85,16 +85,15 @@ final class FuzzSeeds {
     }
 
     static List<byte[]> controls() {
-        ControlCodec codec = new ControlCodec();
         List<byte[]> seeds = new ArrayList<>();
-        seeds.add(codec.encode(new ControlMessage.Hello(ProtocolVersions.OWN, "test", SELF)));
-        seeds.add(codec.encode(new ControlMessage.Welcome(1, SELF, null)));
-        seeds.add(codec.encode(
+        seeds.add(ControlCodec.encode(new ControlMessage.Hello(ProtocolVersions.OWN, "test", SELF)));
+        seeds.add(ControlCodec.encode(new ControlMessage.Welcome(1, SELF, null)));
+        seeds.add(ControlCodec.encode(
                 new ControlMessage.Welcome(1, SELF, SampleCertificates.all().get(2))));
         for (RefusalReason reason : RefusalReason.values()) {
-            seeds.add(codec.encode(new ControlMessage.Refused(reason, "it is so")));
+            seeds.add(ControlCodec.encode(new ControlMessage.Refused(reason, "it is so")));
         }
-        seeds.add(codec.encode(new ControlMessage.Goodbye()));
+        seeds.add(ControlCodec.encode(new ControlMessage.Goodbye()));
         seeds.add("{\"type\":\"refused\",\"reason\":\"\\u0000\\ud800\"}".getBytes(StandardCharsets.UTF_8));
         return seeds;
     }
@@ -105,17 +104,17 @@ final class FuzzSeeds {
         List<byte[]> controls = controls();
         for (int cut : new int[] {0, 6, 40, 254}) {
             for (byte[] control : controls) {
-                seeds.add(prefixed(cut, frame(FrameCodec.CONTROL, control)));
+                seeds.add(prefixed(cut, frame(Frames.CONTROL, control)));
             }
-            seeds.add(prefixed(cut, frame(FrameCodec.MESSAGE, new byte[20])));
-            seeds.add(prefixed(cut | 1, frame(FrameCodec.CONTROL, controls.get(0))));
+            seeds.add(prefixed(cut, frame(Frames.MESSAGE, new byte[20])));
+            seeds.add(prefixed(cut | 1, frame(Frames.CONTROL, controls.get(0))));
             seeds.add(prefixed(cut | 1, clientHello()));
             seeds.add(prefixed(cut, clientHello()));
             seeds.add(prefixed(cut | 1, new byte[] {21, 3, 3, 0, 2, 2, 40}));
         }
         for (byte[] message : messages()) {
-            byte[] hello = frame(FrameCodec.CONTROL, controls.get(0));
-            byte[] after = frame(FrameCodec.MESSAGE, message);
+            byte[] hello = frame(Frames.CONTROL, controls.get(0));
+            byte[] after = frame(Frames.MESSAGE, message);
             byte[] both = new byte[hello.length + after.length];
             System.arraycopy(hello, 0, both, 0, hello.length);
             System.arraycopy(after, 0, both, hello.length, after.length);

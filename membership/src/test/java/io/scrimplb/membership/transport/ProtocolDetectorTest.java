@@ -86,15 +86,14 @@ class ProtocolDetectorTest {
     void bytesMayArriveOneByOne() throws Exception {
         try (MemberNetwork network = network(false);
                 RawPeer peer = RawPeer.plain(network.advertised())) {
-            byte[] hello = new ControlCodec()
-                    .encode(new ControlMessage.Hello(
-                            ProtocolVersions.OWN,
-                            "other",
-                            new ControlMessage.Self(
-                                    MemberAddress.id(new java.util.UUID(1, 2), Role.BACKEND),
-                                    Role.BACKEND,
-                                    "web-1",
-                                    network.advertised())));
+            byte[] hello = ControlCodec.encode(new ControlMessage.Hello(
+                    ProtocolVersions.OWN,
+                    "other",
+                    new ControlMessage.Self(
+                            MemberAddress.id(new java.util.UUID(1, 2), Role.BACKEND),
+                            Role.BACKEND,
+                            "web-1",
+                            network.advertised())));
             peer.bytes((byte) 0, (byte) 0, (byte) (hello.length + 1 >> 8), (byte) (hello.length + 1), (byte) 1);
             for (byte one : hello) {
                 peer.bytes(one);

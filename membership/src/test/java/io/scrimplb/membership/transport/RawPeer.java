@@ -73,8 +73,8 @@ public final class RawPeer implements AutoCloseable {
         protected void channelRead0(ChannelHandlerContext ctx, ByteBuf frame) {
             byte[] bytes = new byte[frame.readableBytes()];
             frame.readBytes(bytes);
-            if (bytes[0] == FrameCodec.PING) {
-                frame(FrameCodec.PONG, new byte[0]);
+            if (bytes[0] == Frames.PING) {
+                frame(Frames.PONG, new byte[0]);
             } else {
                 frames.add(bytes);
             }
@@ -138,18 +138,18 @@ public final class RawPeer implements AutoCloseable {
     }
 
     void control(ControlMessage control) {
-        frame(FrameCodec.CONTROL, new ControlCodec().encode(control));
+        frame(Frames.CONTROL, ControlCodec.encode(control));
     }
 
     /** Sends a frame of any kind. */
     public void frame(int kind, byte[] content) {
-        ByteBuf frame = Unpooled.buffer(FrameCodec.HEADER_BYTES + content.length);
+        ByteBuf frame = Unpooled.buffer(Frames.HEADER_BYTES + content.length);
         frame.writeInt(content.length + 1).writeByte(kind).writeBytes(content);
         channel.writeAndFlush(frame);
     }
 
     public void message(byte[] content) {
-        frame(FrameCodec.MESSAGE, content);
+        frame(Frames.MESSAGE, content);
     }
 
     public void message(Message message) {
@@ -204,10 +204,10 @@ public final class RawPeer implements AutoCloseable {
     /** The next control frame. */
     ControlMessage answer() throws Exception {
         byte[] frame = next(PATIENCE_MILLIS);
-        if (frame == null || frame[0] != FrameCodec.CONTROL) {
+        if (frame == null || frame[0] != Frames.CONTROL) {
             throw new IOException(frame == null ? "no answer, open: " + open() : "a message instead of an answer");
         }
-        return new ControlCodec().decode(frame, 1, frame.length - 1);
+        return ControlCodec.decode(frame, 1, frame.length - 1);
     }
 
     /** The reason of a refusal; null for any other answer. */

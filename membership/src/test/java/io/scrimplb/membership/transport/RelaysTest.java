@@ -133,7 +133,7 @@ class RelaysTest {
 
         // If the held frames kept the member alive, they would run out and the test would fail.
         await().pollInterval(Duration.ofMillis(100)).until(() -> {
-            atTwo.frame(FrameCodec.FROM_RELAY, held.remove(0).encode());
+            atTwo.frame(Frames.FROM_RELAY, held.remove(0).encode());
             return two.peer(id(one)) == null;
         });
     }
@@ -144,7 +144,7 @@ class RelaysTest {
         long began = System.nanoTime();
 
         for (int i = 0; i < 2_000; i++) {
-            atOne.frame(FrameCodec.TO_RELAY, probe(other));
+            atOne.frame(Frames.TO_RELAY, probe(other));
         }
 
         int passed = passedOn(atOne, other);
@@ -156,7 +156,7 @@ class RelaysTest {
     void nothingIsPassedFromOneBackendToAnother() throws Exception {
         RawPeer other = connect(one, token(), Role.BACKEND);
 
-        atOne.frame(FrameCodec.TO_RELAY, probe(other));
+        atOne.frame(Frames.TO_RELAY, probe(other));
 
         assertThat(passedOn(atOne, other)).isZero();
     }
@@ -166,11 +166,9 @@ class RelaysTest {
         int tried = 50;
         for (int i = 0; i < tried; i++) {
             UUID member = UUID.randomUUID();
-            atOne.frame(
-                    FrameCodec.FROM_RELAY, RelayFrame.of(Type.OPEN, member, i).encode());
+            atOne.frame(Frames.FROM_RELAY, RelayFrame.of(Type.OPEN, member, i).encode());
             // Only a circuit that is not open answers this, with a CLOSE.
-            atOne.frame(
-                    FrameCodec.FROM_RELAY, RelayFrame.of(Type.DATA, member, i).encode());
+            atOne.frame(Frames.FROM_RELAY, RelayFrame.of(Type.DATA, member, i).encode());
         }
 
         assertThat(framesBeforePong(atOne)).isEqualTo(tried - Relays.MAX_THROUGH_TOKEN);
@@ -178,7 +176,7 @@ class RelaysTest {
 
     @Test
     void memberWithATokenGetsOnlyAFewPingsAnswered() throws Exception {
-        assertFewAnswers(i -> atOne.frame(FrameCodec.PING, new byte[0]));
+        assertFewAnswers(i -> atOne.frame(Frames.PING, new byte[0]));
     }
 
     @Test
@@ -201,7 +199,7 @@ class RelaysTest {
     }
 
     private void fromRelay(Type type, int circuit) {
-        atOne.frame(FrameCodec.FROM_RELAY, RelayFrame.of(type, id(two), circuit).encode());
+        atOne.frame(Frames.FROM_RELAY, RelayFrame.of(type, id(two), circuit).encode());
     }
 
     private void assertFewAnswers(IntConsumer ask) throws Exception {
@@ -213,7 +211,7 @@ class RelaysTest {
         await().until(() -> !arrived.isEmpty());
         one.send(UUID.fromString(MemberAddress.id(atOne.address())), nowhere, MESSAGE, 0, MESSAGE.length);
         int answers = 0;
-        while (atOne.next(PATIENCE_MILLIS)[0] != FrameCodec.MESSAGE) {
+        while (atOne.next(PATIENCE_MILLIS)[0] != Frames.MESSAGE) {
             answers++;
         }
 
@@ -239,7 +237,7 @@ class RelaysTest {
     @Test
     @Tag(Part.TIMING)
     void malformedRelayFrameEndsItsConnection() throws Exception {
-        atOne.frame(FrameCodec.TO_RELAY, new byte[] {-1, 2, 3});
+        atOne.frame(Frames.TO_RELAY, new byte[] {-1, 2, 3});
 
         assertThat(atOne.closes(BEFORE_IDLE_TIMEOUT.toMillis())).isTrue();
     }
@@ -251,9 +249,9 @@ class RelaysTest {
 
     /** Frames keep their order, so everything has arrived when a ping is answered. */
     private static int framesBeforePong(RawPeer peer) throws Exception {
-        peer.frame(FrameCodec.PING, new byte[0]);
+        peer.frame(Frames.PING, new byte[0]);
         int count = 0;
-        while (peer.next(PATIENCE_MILLIS)[0] != FrameCodec.PONG) {
+        while (peer.next(PATIENCE_MILLIS)[0] != Frames.PONG) {
             count++;
         }
         return count;
@@ -286,11 +284,11 @@ class RelaysTest {
     private void pass(RawPeer from, UUID sender, Function<RelayFrame, List<RelayFrame>> change, RawPeer to)
             throws Exception {
         for (byte[] bytes = from.next(0); bytes != null; bytes = from.next(0)) {
-            if (bytes[0] == FrameCodec.TO_RELAY) {
+            if (bytes[0] == Frames.TO_RELAY) {
                 RelayFrame frame = RelayFrame.decode(Arrays.copyOfRange(bytes, 1, bytes.length));
                 seen.add(frame);
                 change.apply(copy(frame, sender, frame.sequence(), null))
-                        .forEach(changed -> to.frame(FrameCodec.FROM_RELAY, changed.encode()));
+                        .forEach(changed -> to.frame(Frames.FROM_RELAY, changed.encode()));
             }
         }
     }

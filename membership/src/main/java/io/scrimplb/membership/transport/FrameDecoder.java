@@ -1,38 +1,17 @@
 package io.scrimplb.membership.transport;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.util.List;
 
 /**
- * Writes and reads the frames of a connection: four bytes of length (big endian, of everything that follows), one byte
- * of kind, and the content. Passes control frames to the {@link ControlHandler} and messages to {@link Connections}. On
- * the event loop.
+ * Splits the input of a connection into {@link Frames} and enforces their size limits. Control frames go to the {@link ControlHandler},
+ * messages go to {@link Connections}, and relay frames continue along the pipeline. Runs on the event loop.
  */
-final class FrameCodec extends ByteToMessageDecoder {
-    /** Length and kind. */
-    static final int HEADER_BYTES = 5;
-
-    /** Largest content of a message, bytes. The view of 1,000 members, sent when partitions merge, has 180,000. */
-    static final int MAX_MESSAGE_BYTES = 256 * 1024;
-
-    /** The same for a member with a join token that is not in the view yet: it only has to ask to join. */
-    static final int MAX_NEWCOMER_BYTES = 16 * 1024;
-
-    static final byte CONTROL = 1;
-    static final byte MESSAGE = 2;
-
-    /** Without content. The other side answers with {@link #PONG}. */
-    static final byte PING = 3;
-
-    static final byte PONG = 4;
-
-    /** A {@link RelayFrame} that the receiver should pass on, and one that the sender has passed on. */
-    static final byte TO_RELAY = 5;
-
-    static final byte FROM_RELAY = 6;
+final class FrameDecoder extends ByteToMessageDecoder {
+    /** @param inTransit whether this member is the relay, as opposed to the destination */
+    record RelayTraffic(boolean inTransit, RelayFrame frame) {}
 
     private final MemberConnection connection;
     private final ControlHandler control;
@@ -41,18 +20,10 @@ final class FrameCodec extends ByteToMessageDecoder {
     /** Bytes of the incomplete frame that are buffered now. */
     private int partialBytes;
 
-    FrameCodec(MemberConnection connection, ControlHandler control, Connections all) {
+    FrameDecoder(MemberConnection connection, ControlHandler control, Connections all) {
         this.connection = connection;
         this.control = control;
         this.all = all;
-    }
-
-    /** Writes a frame to a new buffer, which the caller has to release. */
-    static ByteBuf encode(ByteBufAllocator buffers, byte kind, byte[] content, int offset, int length) {
-        return buffers.buffer(HEADER_BYTES + length)
-                .writeInt(length + 1)
-                .writeByte(kind)
-                .writeBytes(content, offset, length);
     }
 
     @Override
@@ -62,7 +33,7 @@ final class FrameCodec extends ByteToMessageDecoder {
             return;
         }
         connection.liveness().read();
-        if (in.readableBytes() < HEADER_BYTES) {
+        if (in.readableBytes() < Frames.HEADER_BYTES) {
             incomplete(in.readableBytes());
             return;
         }
@@ -71,7 +42,7 @@ final class FrameCodec extends ByteToMessageDecoder {
             throw new BadFrameException("a frame of " + length + " bytes");
         }
         byte kind = in.getByte(in.readerIndex() + Integer.BYTES);
-        if (kind < CONTROL || kind > highestKind()) {
+        if (kind < Frames.CONTROL || kind > highestKind()) {
             throw new BadFrameException("a frame of kind " + kind);
         }
         if (in.readableBytes() < Integer.BYTES + length) {
@@ -80,19 +51,19 @@ final class FrameCodec extends ByteToMessageDecoder {
         }
         connection.liveness().readWholeFrame();
         setPartialBytes(0);
-        in.skipBytes(HEADER_BYTES);
+        in.skipBytes(Frames.HEADER_BYTES);
         byte[] content = new byte[length - 1];
         in.readBytes(content);
         switch (kind) {
-            case MESSAGE -> all.received(connection.peer(), content);
-            case PING -> {
+            case Frames.MESSAGE -> all.received(connection.peer(), content);
+            case Frames.PING -> {
                 if (connection.mayAnswer()) {
-                    connection.send(PONG, new byte[0]);
+                    connection.send(Frames.PONG, new byte[0]);
                 }
             }
-            case PONG -> connection.liveness().answered(System.nanoTime());
-            case TO_RELAY -> all.relays().forward(connection, RelayFrame.decode(content));
-            case FROM_RELAY -> all.relays().received(connection, RelayFrame.decode(content));
+            case Frames.PONG -> connection.liveness().answered(System.nanoTime());
+            case Frames.TO_RELAY, Frames.FROM_RELAY ->
+                out.add(new RelayTraffic(kind == Frames.TO_RELAY, RelayFrame.decode(content)));
             default -> control.received(ctx.channel(), content);
         }
     }
@@ -100,9 +71,9 @@ final class FrameCodec extends ByteToMessageDecoder {
     /** A relayed connection carries no others, so nothing passes more than one relay. */
     private byte highestKind() {
         if (!connection.open()) {
-            return CONTROL;
+            return Frames.CONTROL;
         }
-        return connection.relayed() ? PONG : FROM_RELAY;
+        return connection.relayed() ? Frames.PONG : Frames.FROM_RELAY;
     }
 
     @Override
@@ -117,7 +88,7 @@ final class FrameCodec extends ByteToMessageDecoder {
             return ControlCodec.MAX_BYTES;
         }
         RemoteMember peer = connection.peer();
-        return peer.restricted() && !all.isViewed(peer) ? MAX_NEWCOMER_BYTES : MAX_MESSAGE_BYTES;
+        return peer.restricted() && !all.isViewed(peer) ? Frames.MAX_NEWCOMER_BYTES : Frames.MAX_MESSAGE_BYTES;
     }
 
     private void incomplete(int bytes) throws BadFrameException {

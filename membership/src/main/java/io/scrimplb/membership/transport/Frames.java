@@ -1,0 +1,39 @@
+package io.scrimplb.membership.transport;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+
+/** The frame format: a four-byte big-endian length, followed by that many bytes, of which the first is the kind of the frame. */
+final class Frames {
+    /** Length and kind. */
+    static final int HEADER_BYTES = 5;
+
+    /** Maximum size of a message. A merged view of 1,000 members takes 180,000 bytes. */
+    static final int MAX_MESSAGE_BYTES = 256 * 1024;
+
+    /** The limit for a member with a join token that is not in the view yet, and only needs to send a join request. */
+    static final int MAX_NEWCOMER_BYTES = 16 * 1024;
+
+    static final byte CONTROL = 1;
+    static final byte MESSAGE = 2;
+
+    /** An empty frame, which the peer answers with {@link #PONG}. */
+    static final byte PING = 3;
+
+    static final byte PONG = 4;
+
+    /** A {@link RelayFrame} that the receiver should forward, and one that the sender has forwarded. */
+    static final byte TO_RELAY = 5;
+
+    static final byte FROM_RELAY = 6;
+
+    private Frames() {}
+
+    /** Writes a frame to a new buffer, which the caller has to release. */
+    static ByteBuf encode(ByteBufAllocator buffers, byte kind, byte[] content, int offset, int length) {
+        return buffers.buffer(HEADER_BYTES + length)
+                .writeInt(length + 1)
+                .writeByte(kind)
+                .writeBytes(content, offset, length);
+    }
+}
