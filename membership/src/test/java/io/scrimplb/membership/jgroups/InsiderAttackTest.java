@@ -17,8 +17,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jgroups.Address;
 import org.jgroups.BytesMessage;
 import org.jgroups.EmptyMessage;
@@ -29,6 +31,7 @@ import org.jgroups.ObjectMessage;
 import org.jgroups.View;
 import org.jgroups.ViewId;
 import org.jgroups.conf.ClassConfigurator;
+import org.jgroups.protocols.DROP;
 import org.jgroups.protocols.FD_ALL3;
 import org.jgroups.protocols.FailureDetection.HeartbeatHeader;
 import org.jgroups.protocols.MERGE3;
@@ -90,6 +93,29 @@ class InsiderAttackTest extends AttackTest {
         mouth.down(message);
     }
 
+    /** Repeats a message until the receiver has read it. Most messages of an unpaced flood would be dropped by the sender. */
+    private void deliver(Message message, Node receiver) {
+        var statistics = receiver.membership()
+                .channel()
+                .getProtocolStack()
+                .getTransport()
+                .getMessageStats();
+        LongSupplier received =
+                message.getDest() == null ? statistics::getNumMcastsReceived : statistics::getNumUcastsReceived;
+        long before = received.getAsLong();
+        await().atMost(LIMIT)
+                .pollInSameThread()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(2))
+                .until(() -> {
+                    if (received.getAsLong() > before) {
+                        return true;
+                    }
+                    say(message);
+                    return false;
+                });
+    }
+
     /** Checks the stored bytes. Messages that are just being processed disappear soon. */
     private static void keepsLessThan(long bytes, long before) {
         // A look stops all threads for two collections. The members need time between the looks.
@@ -121,18 +147,25 @@ class InsiderAttackTest extends AttackTest {
     @Test
     void messagesWaitingForEarlierOnesAreBounded() throws Exception {
         long before = LiveHeap.bytes();
-        // The first message is missing forever: 1,500 times 60 kB, which is 90 MB at each of five members.
+        // The second message never arrives. 1,500 messages of 60 kB wait for it, which is 90 MB for each receiver.
+        say(new EmptyMessage(of(lb1)).putHeader(UNICAST, UnicastHeader3.createDataHeader(1, (short) 77, true)));
         for (int i = 0; i < 1_500; i++) {
             say(new BytesMessage(of(lb1), new byte[60_000])
-                    .putHeader(UNICAST, UnicastHeader3.createDataHeader(i + 20, (short) 77, i == 0)));
-            say(new BytesMessage(null, new byte[60_000]).putHeader(NAKACK, NakAckHeader2.createMessageHeader(i + 20)));
+                    .putHeader(UNICAST, UnicastHeader3.createDataHeader(i + 20, (short) 77, false)));
+            deliver(
+                    new BytesMessage(null, new byte[60_000])
+                            .setFlag(Message.TransientFlag.DONT_LOOPBACK)
+                            .putHeader(NAKACK, NakAckHeader2.createMessageHeader(i + 20)),
+                    lb1);
         }
         say(new EmptyMessage(of(lb1))
                 .putHeader(UNICAST, UnicastHeader3.createDataHeader(Long.MAX_VALUE, (short) 77, false)));
         for (int i = 0; i < 1_000; i++) {
             // For a connection that never started.
-            say(new BytesMessage(of(lb2), new byte[60_000])
-                    .putHeader(UNICAST, UnicastHeader3.createDataHeader(i + 20, (short) 99, false)));
+            deliver(
+                    new BytesMessage(of(lb2), new byte[60_000])
+                            .putHeader(UNICAST, UnicastHeader3.createDataHeader(i + 20, (short) 99, false)),
+                    lb2);
         }
         clusterCarriesOn("messages that wait");
 
@@ -163,6 +196,25 @@ class InsiderAttackTest extends AttackTest {
         clusterCarriesOn("requests without an acknowledgement");
         taker.close();
         await().atMost(LIMIT).until(() -> unicast.getSendWindow(taker.address()) == null);
+    }
+
+    @Test
+    void memberThatAcknowledgesNoMulticastCannotBlockTheCoordinator() throws Exception {
+        DROP silence = new DROP().addDownFilter(message -> message.getHeader(NAKACK) != null);
+        hostile.membership()
+                .channel()
+                .getProtocolStack()
+                .insertProtocol(silence, ProtocolStack.Position.ABOVE, NettyTransport.class);
+
+        // These messages stand in for views, which are also sent to all members.
+        CompletableFuture<Void> sent = CompletableFuture.runAsync(() -> {
+            for (int i = 0; i < 500; i++) {
+                coordinator.membership().channel().down(new EmptyMessage(null));
+            }
+        });
+
+        assertThat(sent).succeedsWithin(LIMIT);
+        clusterCarriesOn("multicasts without an acknowledgement");
     }
 
     @Test
