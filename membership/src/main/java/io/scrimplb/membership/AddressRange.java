@@ -2,7 +2,6 @@ package io.scrimplb.membership;
 
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -24,7 +23,7 @@ public record AddressRange(InetAddress network, int prefixLength) {
         for (int i = 0; i < bytes.length; i++) {
             bytes[i] &= (byte) mask(prefixLength, i);
         }
-        network = withoutName(bytes);
+        network = IpLiteral.fromBytes(bytes);
     }
 
     /** Parses {@code 10.0.0.0/24}, {@code fd00::/8} or a single address. Empty for anything else. */
@@ -72,14 +71,5 @@ public record AddressRange(InetAddress network, int prefixLength) {
     private static int mask(int prefixLength, int index) {
         int kept = Math.max(0, Math.min(Byte.SIZE, prefixLength - index * Byte.SIZE));
         return 0xff << (Byte.SIZE - kept) & 0xff;
-    }
-
-    /** The address without host name and zone; IPv4 for an IPv4-mapped address. */
-    static InetAddress withoutName(byte[] bytes) {
-        try {
-            return InetAddress.getByAddress(bytes);
-        } catch (UnknownHostException impossible) {
-            throw new IllegalStateException("an address has 4 or 16 bytes", impossible);
-        }
     }
 }

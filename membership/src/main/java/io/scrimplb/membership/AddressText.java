@@ -1,6 +1,6 @@
 package io.scrimplb.membership;
 
-import java.net.Inet6Address;
+import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
@@ -12,7 +12,6 @@ public final class AddressText {
     public static String of(InetSocketAddress address) {
         InetAddress ip = address.getAddress();
         String host = ip == null ? address.getHostString() : ip.getHostAddress();
-        boolean bracketed = ip == null ? host.indexOf(':') >= 0 : ip instanceof Inet6Address;
-        return (bracketed ? "[" + host + "]" : host) + ":" + address.getPort();
+        return IpLiteral.withPort(host, address.getPort());
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.membership;
 
+import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.util.Optional;
 
@@ -15,7 +16,7 @@ import java.util.Optional;
  */
 public record MemberFacts(Claims claims, Optional<InetAddress> address, CredentialRef credential) {
     public MemberFacts {
-        address = address.map(seen -> AddressRange.withoutName(seen.getAddress()));
+        address = address.map(seen -> IpLiteral.fromBytes(seen.getAddress()));
     }
 
     /** Without a credential. */

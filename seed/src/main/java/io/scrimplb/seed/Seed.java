@@ -81,6 +81,6 @@ public record Seed(String address, int port, @Nullable Instant updated) {
 
     /** {@code address:port}, with an IPv6 address in brackets. */
     public String hostPort() {
-        return address.indexOf(':') < 0 ? address + ":" + port : "[" + address + "]:" + port;
+        return IpLiteral.withPort(address, port);
     }
 }

@@ -307,7 +307,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     }
 
     private @Nullable RemoteMember peer(org.jgroups.util.UUID id) {
-        return peers.apply(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits()));
+        return peers.apply(MemberAddress.uuid(id));
     }
 
     private void publish() {

@@ -97,8 +97,6 @@ final class ViewRules {
     }
 
     private @Nullable RemoteMember peer(Address member) {
-        return member instanceof org.jgroups.util.UUID id
-                ? peers.apply(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits()))
-                : null;
+        return member instanceof org.jgroups.util.UUID id ? peers.apply(MemberAddress.uuid(id)) : null;
     }
 }

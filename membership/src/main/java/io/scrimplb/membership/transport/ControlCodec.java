@@ -8,13 +8,12 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.netty.util.NetUtil;
 import io.scrimplb.membership.Role;
+import io.scrimplb.seed.io.IpLiteral;
 import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonBindingException;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -158,12 +157,8 @@ final class ControlCodec {
                 case "backend" -> Role.BACKEND;
                 default -> throw new IllegalArgumentException("an unknown role");
             };
-            try {
-                return new ControlMessage.Self(
-                        UUID.fromString(id), known, name, new InetSocketAddress(InetAddress.getByAddress(ip), port));
-            } catch (UnknownHostException e) {
-                throw new IllegalArgumentException("a malformed address", e);
-            }
+            return new ControlMessage.Self(
+                    UUID.fromString(id), known, name, new InetSocketAddress(IpLiteral.fromBytes(ip), port));
         }
     }
 }

@@ -2,9 +2,10 @@ package io.scrimplb.membership.transport;
 
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
+import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.seed.io.VisibleCharacters;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -78,17 +79,13 @@ public final class MemberAddress {
         if (value.length < 4 + length || !roleFits(extended, role)) {
             return Optional.empty();
         }
-        try {
-            InetAddress ip = InetAddress.getByAddress(Arrays.copyOfRange(value, 4, 4 + length));
-            String name = new String(value, 4 + length, value.length - 4 - length, StandardCharsets.UTF_8);
-            return Optional.of(new Member(
-                    id(extended),
-                    cut(name),
-                    role == LOAD_BALANCER ? Role.LOAD_BALANCER : Role.BACKEND,
-                    new InetSocketAddress(ip, port)));
-        } catch (UnknownHostException e) {
-            return Optional.empty();
-        }
+        InetAddress ip = IpLiteral.fromBytes(Arrays.copyOfRange(value, 4, 4 + length));
+        String name = new String(value, 4 + length, value.length - 4 - length, StandardCharsets.UTF_8);
+        return Optional.of(new Member(
+                id(extended),
+                cut(name),
+                role == LOAD_BALANCER ? Role.LOAD_BALANCER : Role.BACKEND,
+                new InetSocketAddress(ip, port)));
     }
 
     /** Whether an id belongs to a load balancer. */
@@ -114,7 +111,12 @@ public final class MemberAddress {
 
     /** The id of a member as text. */
     public static String id(org.jgroups.util.UUID address) {
-        return new UUID(address.getMostSignificantBits(), address.getLeastSignificantBits()).toString();
+        return uuid(address).toString();
+    }
+
+    /** Converts a JGroups address to the id of its member. */
+    public static UUID uuid(org.jgroups.util.UUID address) {
+        return new UUID(address.getMostSignificantBits(), address.getLeastSignificantBits());
     }
 
     /**
@@ -126,7 +128,7 @@ public final class MemberAddress {
         int bytes = 0;
         for (int i = 0; i < name.length(); i += Character.charCount(name.codePointAt(i))) {
             int point = name.codePointAt(i);
-            int safe = isVisible(point) ? point : '?';
+            int safe = VisibleCharacters.contains(point) ? point : '?';
             bytes += new String(Character.toChars(safe)).getBytes(StandardCharsets.UTF_8).length;
             if (bytes > NAME_BYTES) {
                 break;
@@ -134,16 +136,5 @@ public final class MemberAddress {
             cut.appendCodePoint(safe);
         }
         return cut.toString();
-    }
-
-    private static boolean isVisible(int point) {
-        return switch (Character.getType(point)) {
-            case Character.CONTROL,
-                    Character.FORMAT,
-                    Character.SURROGATE,
-                    Character.LINE_SEPARATOR,
-                    Character.PARAGRAPH_SEPARATOR -> false;
-            default -> true;
-        };
     }
 }

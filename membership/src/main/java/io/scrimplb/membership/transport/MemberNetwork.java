@@ -113,9 +113,7 @@ public final class MemberNetwork implements AutoCloseable {
      * How long a member may be silent before it is asked for a heartbeat, ms. On the event loop.
      */
     public long quietMillis(Address member) {
-        return member instanceof org.jgroups.util.UUID id
-                ? links.quietMillis(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits()))
-                : 0;
+        return member instanceof org.jgroups.util.UUID id ? links.quietMillis(MemberAddress.uuid(id)) : 0;
     }
 
     /** Whether an address has led to this member or to one of the view, which may advertise another address. */

@@ -132,7 +132,7 @@ public final class NettyTransport extends TP {
     protected void sendTo(Address to, byte[] data, int offset, int length) throws Exception {
         InetSocketAddress address = networkAddress(to);
         if (address != null && to instanceof org.jgroups.util.UUID id) {
-            network.send(unique(id), address, data, offset, length);
+            network.send(MemberAddress.uuid(id), address, data, offset, length);
         } else {
             super.sendTo(to, data, offset, length);
         }
@@ -166,7 +166,7 @@ public final class NettyTransport extends TP {
         } finally {
             done(from, bytes);
             if (urgent && from instanceof org.jgroups.util.UUID id && !from.equals(local_addr)) {
-                budget.leaveUrgent(unique(id));
+                budget.leaveUrgent(MemberAddress.uuid(id));
             }
         }
     }
@@ -187,7 +187,7 @@ public final class NettyTransport extends TP {
 
     private void done(@Nullable Address from, int bytes) {
         if (from instanceof org.jgroups.util.UUID id && !from.equals(local_addr)) {
-            budget.leave(unique(id), bytes);
+            budget.leave(MemberAddress.uuid(id), bytes);
         }
     }
 
@@ -198,7 +198,7 @@ public final class NettyTransport extends TP {
             if (at != null && member instanceof org.jgroups.util.UUID id) {
                 // Protocols look up addresses here.
                 addPhysicalAddressToCache(member, new IpAddress(at));
-                now.put(unique(id), at);
+                now.put(MemberAddress.uuid(id), at);
             }
         }
         viewed.putAll(now);
@@ -213,10 +213,6 @@ public final class NettyTransport extends TP {
 
     private static @Nullable InetSocketAddress networkAddress(Address member) {
         return MemberAddress.decode(member).map(Member::address).orElse(null);
-    }
-
-    private static UUID unique(org.jgroups.util.UUID id) {
-        return new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits());
     }
 
     private final class InboundEvents implements Connections.Events {

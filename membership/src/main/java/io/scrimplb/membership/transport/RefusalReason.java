@@ -1,38 +1,37 @@
 package io.scrimplb.membership.transport;
 
+import io.scrimplb.seed.io.JsonBinding;
 import java.util.Arrays;
 import java.util.Optional;
 
 /** Why a member refuses another one. */
 enum RefusalReason {
     /** This member has a secret, the newcomer has none. */
-    SECRET_WANTED("secret-wanted", DialResult.Outcome.SECRET_WANTED),
+    SECRET_WANTED(DialResult.Outcome.SECRET_WANTED),
     /** The newcomer has a secret, this member has none. */
-    NO_SECRET("no-secret", DialResult.Outcome.NO_SECRET),
+    NO_SECRET(DialResult.Outcome.NO_SECRET),
     /** The detail is the name of this member's cluster. */
-    OTHER_CLUSTER("other-cluster", DialResult.Outcome.OTHER_CLUSTER),
+    OTHER_CLUSTER(DialResult.Outcome.OTHER_CLUSTER),
     /** The detail is the versions that this member supports. */
-    OTHER_VERSION("other-version", DialResult.Outcome.OTHER_VERSION),
+    OTHER_VERSION(DialResult.Outcome.OTHER_VERSION),
     /** The newcomer's join token has expired. */
-    TOKEN_EXPIRED("token-expired", DialResult.Outcome.TOKEN_EXPIRED),
+    TOKEN_EXPIRED(DialResult.Outcome.TOKEN_EXPIRED),
     /** The newcomer's certificate is for another role or another member. */
-    NOT_GRANTED("not-granted", DialResult.Outcome.NOT_GRANTED),
+    NOT_GRANTED(DialResult.Outcome.NOT_GRANTED),
     /** An operator has revoked the newcomer's credential. */
-    REVOKED("revoked", DialResult.Outcome.REVOKED),
+    REVOKED(DialResult.Outcome.REVOKED),
     /** A member connected to itself. */
-    ITSELF("itself", DialResult.Outcome.ITSELF);
+    ITSELF(DialResult.Outcome.ITSELF);
 
-    private final String label;
     private final DialResult.Outcome outcome;
 
-    RefusalReason(String label, DialResult.Outcome outcome) {
-        this.label = label;
+    RefusalReason(DialResult.Outcome outcome) {
         this.outcome = outcome;
     }
 
     /** Name in control frames. */
     String label() {
-        return label;
+        return JsonBinding.label(this);
     }
 
     /** What this refusal means to the member that connected. */
@@ -42,7 +41,7 @@ enum RefusalReason {
 
     static Optional<RefusalReason> of(String label) {
         return Arrays.stream(values())
-                .filter(reason -> reason.label.equals(label))
+                .filter(reason -> reason.label().equals(label))
                 .findFirst();
     }
 }

@@ -35,9 +35,6 @@ final class ApplicationJson {
 
     private static final int DEFAULT_WEIGHT = 100;
 
-    /** An endpoint whose name begins with this is always closed, because older saved announcements lack the field {@code closed}. */
-    private static final String SAVED_CLOSED_PREFIX = "[closed]";
-
     /** Thrown for an invalid application. That application is skipped, and the rest of the announcement is used. */
     static final class InvalidApplication extends RuntimeException {
         private static final long serialVersionUID = 1;
@@ -64,10 +61,6 @@ final class ApplicationJson {
         }
         if (!object.hasNonNull("weight")) {
             object.put("weight", DEFAULT_WEIGHT);
-        }
-        if (object.path("endpoint") instanceof ObjectNode endpoint
-                && endpoint.path("name").asText().startsWith(SAVED_CLOSED_PREFIX)) {
-            endpoint.put("closed", true);
         }
         Application application;
         try {

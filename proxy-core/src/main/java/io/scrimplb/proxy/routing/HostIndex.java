@@ -166,13 +166,4 @@ final class HostIndex {
         }
         return backwards;
     }
-
-    int size() {
-        return table.size();
-    }
-
-    /** Largest distance of a name from its slot. */
-    int distance() {
-        return table.distance();
-    }
 }

@@ -66,4 +66,9 @@ public record ProxySpec(
     public static ProxySpec empty() {
         return of(List.of(), List.of(), List.of());
     }
+
+    /** Returns a copy with different routes and upstreams. */
+    public ProxySpec withRouting(List<RouteSpec> routes, List<UpstreamSpec> upstreams) {
+        return new ProxySpec(revision, listeners, routes, upstreams, tls, limits, timeouts, trustedProxies, identity);
+    }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.seed.address;
 
+import io.scrimplb.seed.io.IpLiteral;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.Inet6Address;
@@ -8,7 +9,6 @@ import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.StandardProtocolFamily;
-import java.net.UnknownHostException;
 import java.nio.channels.DatagramChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -253,10 +253,6 @@ public final class HostAddresses {
         if (address.isLinkLocalAddress()) {
             return address;
         }
-        try {
-            return InetAddress.getByAddress(address.getAddress());
-        } catch (UnknownHostException e) {
-            throw new IllegalStateException("invalid address length", e);
-        }
+        return IpLiteral.fromBytes(address.getAddress());
     }
 }

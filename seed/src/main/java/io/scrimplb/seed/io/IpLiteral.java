@@ -40,4 +40,22 @@ public final class IpLiteral {
                 ? text.substring(1, text.length() - 1)
                 : text;
     }
+
+    /**
+     * Returns the address with the given bytes. It has neither a host name nor a zone, and an IPv4-mapped address becomes an IPv4 address.
+     *
+     * @throws IllegalArgumentException unless there are 4 or 16 bytes
+     */
+    public static InetAddress fromBytes(byte[] bytes) {
+        try {
+            return InetAddress.getByAddress(bytes);
+        } catch (UnknownHostException e) {
+            throw new IllegalArgumentException("an IP address must have 4 or 16 bytes, not " + bytes.length, e);
+        }
+    }
+
+    /** Formats a host name or an IP address as {@code host:port}, with brackets around an IPv6 address. */
+    public static String withPort(String host, int port) {
+        return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + port;
+    }
 }

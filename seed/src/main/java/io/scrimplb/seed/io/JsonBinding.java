@@ -408,7 +408,8 @@ public final class JsonBinding {
         return ((ParameterizedType) type).getActualTypeArguments()[index];
     }
 
-    private static String label(Enum<?> constant) {
+    /** Converts an enum constant such as {@code ROUND_ROBIN} to {@code round-robin}. */
+    public static String label(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 

@@ -7,6 +7,7 @@ import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.StaticBackend;
+import io.scrimplb.seed.address.HostLookup;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -49,12 +50,7 @@ public final class StaticBackends implements AutoCloseable {
     /** RFC 5737. */
     private static final HostPort EXAMPLE = new HostPort("192.0.2.1", 80);
 
-    /** Looks up the addresses of a name, the preferred one first. */
-    public interface Lookup {
-        InetAddress[] all(String name) throws UnknownHostException;
-    }
-
-    private final Lookup lookup;
+    private final HostLookup lookup;
     private final Consumer<List<StaticBackend>> changed;
     private final Worker worker = Worker.named("static-names");
     private boolean repeating;
@@ -70,7 +66,7 @@ public final class StaticBackends implements AutoCloseable {
     private Set<String> names = Set.of();
 
     /** @param changed gets all applications when an address changed; must return at once */
-    public StaticBackends(Lookup lookup, Consumer<List<StaticBackend>> changed) {
+    public StaticBackends(HostLookup lookup, Consumer<List<StaticBackend>> changed) {
         this.lookup = lookup;
         this.changed = changed;
     }
@@ -161,7 +157,7 @@ public final class StaticBackends implements AutoCloseable {
     /** The addresses of a name, sorted; empty if it is not found. */
     private List<InetAddress> addresses(String name) {
         try {
-            InetAddress[] all = lookup.all(name);
+            InetAddress[] all = lookup.resolve(name);
             failing.remove(name);
             // Only one family: a host without IPv6 gets IPv6 addresses too, and an application may listen on one family
             // only.

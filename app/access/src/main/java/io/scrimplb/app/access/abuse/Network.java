@@ -5,7 +5,6 @@ import io.scrimplb.membership.AddressRange;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.Inet4Address;
 import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -107,11 +106,7 @@ public record Network(long high, long low, int length) implements Comparable<Net
     AddressRange range() {
         byte[] bytes =
                 ByteBuffer.allocate(2 * Long.BYTES).putLong(high).putLong(low).array();
-        try {
-            return new AddressRange(InetAddress.getByAddress(bytes), length - (isIpv4(high, low) ? MAPPED_BITS : 0));
-        } catch (UnknownHostException impossible) {
-            throw new IllegalStateException("16 bytes are an address", impossible);
-        }
+        return new AddressRange(IpLiteral.fromBytes(bytes), length - (isIpv4(high, low) ? MAPPED_BITS : 0));
     }
 
     /** Returns a text of fixed length that sorts like {@link #compareTo}. */

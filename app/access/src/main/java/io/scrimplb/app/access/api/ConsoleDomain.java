@@ -55,16 +55,7 @@ public final class ConsoleDomain implements AutoCloseable {
         List<UpstreamSpec> upstreams = new ArrayList<>(spec.upstreams());
         upstreams.replaceAll(
                 one -> one.name().equals(RoutingHints.CONSOLE_UPSTREAM) ? one.withOnly(filters(one, login)) : one);
-        return new ProxySpec(
-                spec.revision(),
-                spec.listeners(),
-                spec.routes(),
-                upstreams,
-                spec.tls(),
-                spec.limits(),
-                spec.timeouts(),
-                spec.trustedProxies(),
-                spec.identity());
+        return spec.withRouting(spec.routes(), upstreams);
     }
 
     private List<FilterSpec> filters(UpstreamSpec upstream, Optional<LoginConfig> login) {

@@ -66,16 +66,7 @@ public final class AuthFilters implements AutoCloseable {
                             : Stream.empty())
                     .collect(Collectors.toSet()));
         }
-        return new ProxySpec(
-                spec.revision(),
-                spec.listeners(),
-                LoginRoutes.add(spec.routes(), upstreams),
-                upstreams,
-                spec.tls(),
-                spec.limits(),
-                spec.timeouts(),
-                spec.trustedProxies(),
-                spec.identity());
+        return spec.withRouting(LoginRoutes.add(spec.routes(), upstreams), upstreams);
     }
 
     private static Optional<AuthGuardSpec> guard(UpstreamSpec upstream) {

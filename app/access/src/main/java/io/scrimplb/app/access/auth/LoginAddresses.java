@@ -36,7 +36,7 @@ final class LoginAddresses implements AutoCloseable {
     LoginAddresses(String name, URI url, Runnable changed) {
         this.name = name;
         boolean https = url.getScheme().equalsIgnoreCase("https");
-        String host = url.getHost().replaceAll("[\\[\\]]", "");
+        String host = IpLiteral.withoutBrackets(url.getHost());
         Optional<String> serverName = IpLiteral.parse(host).isPresent() ? Optional.empty() : Optional.of(host);
         this.connection = https
                 ? new ConnectionSpec(

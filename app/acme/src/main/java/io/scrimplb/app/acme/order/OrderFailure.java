@@ -1,6 +1,7 @@
 package io.scrimplb.app.acme.order;
 
 import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.seed.io.VisibleCharacters;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -161,14 +162,9 @@ final class OrderFailure extends Exception {
     /** Makes text from outside safe for a log line: visible characters, one line, limited length. */
     static String printable(String text) {
         StringBuilder clean = new StringBuilder();
-        text.codePoints().limit(MAX_REASON_CHARACTERS).forEach(point -> {
-            boolean visible = !Character.isISOControl(point)
-                    && Character.getType(point) != Character.FORMAT
-                    && Character.getType(point) != Character.SURROGATE
-                    && Character.getType(point) != Character.LINE_SEPARATOR
-                    && Character.getType(point) != Character.PARAGRAPH_SEPARATOR;
-            clean.appendCodePoint(visible ? point : ' ');
-        });
+        text.codePoints()
+                .limit(MAX_REASON_CHARACTERS)
+                .forEach(point -> clean.appendCodePoint(VisibleCharacters.contains(point) ? point : ' '));
         return clean.toString().strip();
     }
 }

@@ -92,7 +92,7 @@ public final class HostedApplications {
                         .distinct()
                         .toList(),
                 local,
-                new HostLookups(InetAddress::getAllByName, Worker.named("host-lookups")),
+                new WatchedHosts(InetAddress::getAllByName, Worker.named("host-lookups")),
                 advertised.map(InetAddress::getHostAddress).orElse(null),
                 tunnel);
         offered.flags(configured::isFlag);

@@ -42,7 +42,7 @@ final class OfferedApplications {
 
     private final Map<String, ApplicationSource.Contents> sources = new LinkedHashMap<>();
     private final LocalApplications local;
-    private final HostLookups hosts;
+    private final WatchedHosts hosts;
     private @Nullable String advertiseAddress;
     private final Problems problems = new Problems();
 
@@ -72,7 +72,7 @@ final class OfferedApplications {
     OfferedApplications(
             List<String> sources,
             LocalApplications local,
-            HostLookups hosts,
+            WatchedHosts hosts,
             @Nullable String advertiseAddress,
             TunnelMode tunnel) {
         sources.forEach(name -> this.sources.put(name, ApplicationSource.Contents.EMPTY));

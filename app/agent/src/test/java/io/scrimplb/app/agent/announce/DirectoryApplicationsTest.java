@@ -25,8 +25,8 @@ final class DirectoryApplicationsTest {
             new ConfigProblem(new ValueOrigin.InFile("new.scrimp.yaml", 1, 1), "", "is broken");
 
     private final ManualWorker worker = new ManualWorker();
-    private final DirectoryApplications source =
-            new DirectoryApplications(new ApplicationDirectory(Path.of("unused")), Optional.empty(), worker);
+    private final DirectoryApplications source = new DirectoryApplications(
+            new ApplicationDirectory(Path.of("unused"), List.of(), List.of()), Optional.empty(), worker);
     private final List<List<ApplicationDefinition>> handed = new ArrayList<>();
 
     private void read(List<ConfigProblem> errors, ApplicationDefinition... applications) {
@@ -57,7 +57,8 @@ final class DirectoryApplicationsTest {
     @Test
     void aMissingPageKeepsNoRemovedApplication(@TempDir Path directory) throws IOException {
         Files.writeString(directory.resolve("a.scrimp.yaml"), "{name: a, port: 1, error-pages: {502: down.html}}");
-        List<ConfigProblem> missing = new ApplicationDirectory(directory).read().problems();
+        List<ConfigProblem> missing =
+                new ApplicationDirectory(directory, List.of(), List.of()).read().problems();
         assertThat(missing).hasSize(1);
 
         read(List.of(), ADMIN);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.admin.AdminServer;
 import io.scrimplb.app.core.admin.AdminSettings;
 import io.scrimplb.app.core.admin.AdminSources;
+import io.scrimplb.app.core.admin.TestAdminServer;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.routing.api.DescribedApi;
 import io.scrimplb.app.routing.condition.ConditionReports;
@@ -44,8 +45,8 @@ class DrainResourcesTest {
     }
 
     private AdminServer start(String token) throws StartException {
-        return AdminServer.start(
-                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), token),
+        return TestAdminServer.start(
+                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), token, List::of),
                 new AdminSources(
                         List::of,
                         out -> {},

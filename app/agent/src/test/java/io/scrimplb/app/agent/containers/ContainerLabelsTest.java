@@ -120,8 +120,10 @@ final class ContainerLabelsTest {
                 {name: web, port: 3000, domains: a.test, version: 1.2.0, always-reuse: "false", health: {path: /up, expected-status: ["200", "204"]},
                  filters: [{allow: [10.0.0.0/8, "fd00::/8"]}, {auth: {users: {anna@a.test: "%s"}}}]}
                 """.formatted(hash));
-        ApplicationDefinition file =
-                new ApplicationDirectory(directory).read().applications().get(0);
+        ApplicationDefinition file = new ApplicationDirectory(directory, List.of(), List.of())
+                .read()
+                .applications()
+                .get(0);
         List<String> common = List.of(
                 DOMAIN, "scrimp.version=1.2.0", "scrimp.health.path=/up", "scrimp.health.expected-status=200,204");
 

@@ -71,18 +71,6 @@ public final class AdminServer implements AutoCloseable {
         this.table = new ResourceTable(new BuiltInPages(sources, workers, resourceWorkers).all());
     }
 
-    /** A server that listens at a TCP address. See {@link #listen(AdminSettings)}. */
-    public static AdminServer start(AdminSettings settings, AdminSources sources) throws StartException {
-        AdminServer server = new AdminServer(sources);
-        try {
-            server.listen(settings);
-            return server;
-        } catch (StartException e) {
-            server.close();
-            throw e;
-        }
-    }
-
     /**
      * Opens the admin address.
      *

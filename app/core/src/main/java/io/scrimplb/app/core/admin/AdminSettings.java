@@ -1,7 +1,6 @@
 package io.scrimplb.app.core.admin;
 
 import java.net.InetSocketAddress;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,11 +13,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record AdminSettings(
         InetSocketAddress address, @Nullable String token, ApiTokens tokens) {
-
-    /** Without a cluster secret. */
-    public AdminSettings(InetSocketAddress address, @Nullable String token) {
-        this(address, token, List::of);
-    }
 
     @Override
     public String toString() {

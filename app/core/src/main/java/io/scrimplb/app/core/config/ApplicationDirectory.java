@@ -59,11 +59,6 @@ public final class ApplicationDirectory {
     private final AllowedDirs allowed;
     private final List<String> allowedUnits;
 
-    /** One whose files may name no directory, no socket and no unit. */
-    public ApplicationDirectory(Path directory) {
-        this(directory, List.of(), List.of());
-    }
-
     /**
      * @param directory need not exist yet
      * @param allowedDirs within which its files may name directories and sockets

@@ -35,8 +35,8 @@ class AdminCrowdTest {
 
     @BeforeEach
     void start() throws StartException {
-        server = AdminServer.start(
-                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "s3cret"),
+        server = TestAdminServer.start(
+                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "s3cret", List::of),
                 new AdminSources(
                         List::of,
                         out -> out.write(METRICS),

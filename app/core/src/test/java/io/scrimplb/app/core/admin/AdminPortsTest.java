@@ -20,8 +20,8 @@ class AdminPortsTest {
     private final AdminPorts ofAnotherProcess = new AdminPorts(Optional::empty);
 
     private static AdminServer start(String host, int port) throws Exception {
-        return AdminServer.start(
-                new AdminSettings(new InetSocketAddress(host, port), "token"),
+        return TestAdminServer.start(
+                new AdminSettings(new InetSocketAddress(host, port), "token", List::of),
                 new AdminSources(List::of, page -> {}, status -> {}, List.of()));
     }
 

@@ -55,8 +55,9 @@ class AdminServerTest {
     private AdminServer server;
 
     private AdminServer start(@Nullable String token) throws StartException {
-        server = AdminServer.start(
-                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), token), sources());
+        server = TestAdminServer.start(
+                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), token, List::of),
+                sources());
         return server;
     }
 
@@ -301,8 +302,8 @@ class AdminServerTest {
 
     @Test
     void aPublicAddressNeedsAToken() {
-        AdminSettings open = new AdminSettings(new InetSocketAddress("0.0.0.0", 0), null);
-        assertThatThrownBy(() -> AdminServer.start(open, sources()))
+        AdminSettings open = new AdminSettings(new InetSocketAddress("0.0.0.0", 0), null, List::of);
+        assertThatThrownBy(() -> TestAdminServer.start(open, sources()))
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining("admin-token")
                 .message()
@@ -311,7 +312,8 @@ class AdminServerTest {
 
     @Test
     void aPublicAddressAcceptsAnyHostNameWithTheToken() throws Exception {
-        server = AdminServer.start(new AdminSettings(new InetSocketAddress("0.0.0.0", 0), "t"), sources());
+        server =
+                TestAdminServer.start(new AdminSettings(new InetSocketAddress("0.0.0.0", 0), "t", List::of), sources());
         assertThat(ask("GET", "/healthz", "Host: lb.example.com", "Authorization: Bearer t")
                         .status())
                 .isEqualTo(200);
@@ -321,7 +323,7 @@ class AdminServerTest {
     void anErrorForAPortInUseIsOneLine() throws IOException {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             InetSocketAddress address = new InetSocketAddress(taken.getInetAddress(), taken.getLocalPort());
-            assertThatThrownBy(() -> AdminServer.start(new AdminSettings(address, null), sources()))
+            assertThatThrownBy(() -> TestAdminServer.start(new AdminSettings(address, null, List::of), sources()))
                     .isInstanceOfSatisfying(StartException.class, e -> {
                         assertThat(e.kind()).isEqualTo(StartException.Kind.PORT);
                         assertThat(e.getMessage()).contains(Integer.toString(taken.getLocalPort()));
@@ -332,16 +334,17 @@ class AdminServerTest {
 
     @Test
     void anErrorForAnUnknownHostIsOneLine() {
-        AdminSettings settings = new AdminSettings(InetSocketAddress.createUnresolved("nowhere.invalid", 0), null);
-        assertThatThrownBy(() -> AdminServer.start(settings, sources()))
+        AdminSettings settings =
+                new AdminSettings(InetSocketAddress.createUnresolved("nowhere.invalid", 0), null, List::of);
+        assertThatThrownBy(() -> TestAdminServer.start(settings, sources()))
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining("cannot be resolved");
     }
 
     @Test
     void aFailureOfOnePageIsAnErrorAndTheServerGoesOn() throws Exception {
-        server = AdminServer.start(
-                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null),
+        server = TestAdminServer.start(
+                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null, List::of),
                 new AdminSources(
                         () -> {
                             throw new IllegalStateException("boom (part of a test)");
@@ -357,7 +360,7 @@ class AdminServerTest {
 
     @Test
     void theTokenIsNotPrintedWithTheSettings() {
-        assertThat(new AdminSettings(new InetSocketAddress("127.0.0.1", 1), "s3cret").toString())
+        assertThat(new AdminSettings(new InetSocketAddress("127.0.0.1", 1), "s3cret", List::of).toString())
                 .doesNotContain("s3cret");
     }
 
@@ -450,7 +453,7 @@ class AdminServerTest {
     void aTokenAllowsWhatItsRoleMayDo() throws Exception {
         ClusterSecret secret = ClusterSecret.generate();
         ApiTokenKey key = ApiTokenKey.of(secret);
-        server = AdminServer.start(
+        server = TestAdminServer.start(
                 new AdminSettings(new InetSocketAddress("0.0.0.0", 0), "s3cret-0123456789", () -> List.of(key)),
                 sources());
         for (Access access : List.of(Access.READ, Access.ANNOUNCE, Access.OPERATE)) {

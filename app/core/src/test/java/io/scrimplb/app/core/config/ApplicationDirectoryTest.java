@@ -116,7 +116,8 @@ class ApplicationDirectoryTest {
 
     @Test
     void reportsAMissingDirectory() {
-        ApplicationDirectory.Reading reading = new ApplicationDirectory(directory.resolve("none")).read();
+        ApplicationDirectory.Reading reading =
+                new ApplicationDirectory(directory.resolve("none"), List.of(), List.of()).read();
 
         assertThat(reading.applications()).isEmpty();
         assertThat(lines(reading)).containsExactly("none: no such directory; it is read as soon as it exists");
@@ -126,7 +127,7 @@ class ApplicationDirectoryTest {
     void reportsAFileInPlaceOfTheDirectory() throws Exception {
         write("file", "");
 
-        assertThat(lines(new ApplicationDirectory(directory.resolve("file")).read()))
+        assertThat(lines(new ApplicationDirectory(directory.resolve("file"), List.of(), List.of()).read()))
                 .containsExactly("file: is not a directory");
     }
 
@@ -176,7 +177,8 @@ class ApplicationDirectoryTest {
         write("a.scrimp.json", "{\"name\": \"a\", \"application-port\": 1}");
         Path link = Files.createSymbolicLink(elsewhere.resolve("apps.d"), directory);
 
-        assertThat(new ApplicationDirectory(link).read().applications()).hasSize(1);
+        assertThat(new ApplicationDirectory(link, List.of(), List.of()).read().applications())
+                .hasSize(1);
     }
 
     @Test
@@ -292,7 +294,7 @@ class ApplicationDirectoryTest {
     }
 
     private ApplicationDirectory.Reading read() {
-        return new ApplicationDirectory(directory).read();
+        return new ApplicationDirectory(directory, List.of(), List.of()).read();
     }
 
     private List<String> lines(ApplicationDirectory.Reading reading) {

@@ -59,7 +59,7 @@ class ApplicationDirectoryWatcherTest {
         List<ApplicationDirectory.Reading> readings = new CopyOnWriteArrayList<>();
         try (var files = new SavedStates(new StateDirectory(state), Worker::named);
                 var running = ApplicationDirectoryWatcher.start(
-                        new ApplicationDirectory(directory), Optional.of(files), readings::add)) {
+                        new ApplicationDirectory(directory, List.of(), List.of()), Optional.of(files), readings::add)) {
             await().atMost(PROMPTLY).until(done);
         }
         return readings.get(0);
@@ -152,12 +152,13 @@ class ApplicationDirectoryWatcherTest {
 
     @Test
     void callsTheConsumerAgainAfterAnException() throws Exception {
-        watcher = ApplicationDirectoryWatcher.start(new ApplicationDirectory(directory), Optional.empty(), reading -> {
-            told.add(reading);
-            if (reading.applications().size() == 1) {
-                throw new IllegalStateException("deliberate, in a test");
-            }
-        });
+        watcher = ApplicationDirectoryWatcher.start(
+                new ApplicationDirectory(directory, List.of(), List.of()), Optional.empty(), reading -> {
+                    told.add(reading);
+                    if (reading.applications().size() == 1) {
+                        throw new IllegalStateException("deliberate, in a test");
+                    }
+                });
 
         write("a.scrimp.json", "a", 1);
         await().atMost(PROMPTLY).untilAsserted(() -> assertThat(names()).containsExactly("a"));
@@ -168,13 +169,14 @@ class ApplicationDirectoryWatcherTest {
     @Test
     void repeatsAReadingThatTheConsumerFailedToHandle() throws Exception {
         List<Reading> taken = new CopyOnWriteArrayList<>();
-        watcher = ApplicationDirectoryWatcher.start(new ApplicationDirectory(directory), Optional.empty(), reading -> {
-            told.add(reading);
-            if (told.size() == 2) {
-                throw new IllegalStateException("deliberate, in a test");
-            }
-            taken.add(reading);
-        });
+        watcher = ApplicationDirectoryWatcher.start(
+                new ApplicationDirectory(directory, List.of(), List.of()), Optional.empty(), reading -> {
+                    told.add(reading);
+                    if (told.size() == 2) {
+                        throw new IllegalStateException("deliberate, in a test");
+                    }
+                    taken.add(reading);
+                });
 
         write("a.scrimp.json", "a", 1);
         await().atMost(PROMPTLY).untilAsserted(() -> assertThat(taken).hasSize(2));
@@ -182,7 +184,8 @@ class ApplicationDirectoryWatcherTest {
     }
 
     private void watch(Path where) {
-        watcher = ApplicationDirectoryWatcher.start(new ApplicationDirectory(where), Optional.empty(), told::add);
+        watcher = ApplicationDirectoryWatcher.start(
+                new ApplicationDirectory(where, List.of(), List.of()), Optional.empty(), told::add);
     }
 
     private Reading last() {

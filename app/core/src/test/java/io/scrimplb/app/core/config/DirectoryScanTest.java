@@ -35,7 +35,7 @@ class DirectoryScanTest {
 
     @BeforeEach
     void scanned() {
-        scan = new DirectoryScan(new ApplicationDirectory(directory), clock, Map.of());
+        scan = new DirectoryScan(new ApplicationDirectory(directory, List.of(), List.of()), clock, Map.of());
     }
 
     @Test
@@ -164,7 +164,7 @@ class DirectoryScanTest {
     @Test
     void keepsTheApplicationsOfADirectoryThatCannotBeListed() throws Exception {
         Path apps = Files.createDirectory(directory.resolve("apps.d"));
-        scan = new DirectoryScan(new ApplicationDirectory(apps), clock, Map.of());
+        scan = new DirectoryScan(new ApplicationDirectory(apps, List.of(), List.of()), clock, Map.of());
         Files.writeString(apps.resolve("a.scrimp.json"), GOOD);
         scan.scan();
         Files.delete(apps.resolve("a.scrimp.json"));
@@ -296,7 +296,7 @@ class DirectoryScanTest {
 
     private Path appsWithOneFile() throws Exception {
         Path apps = Files.createDirectory(directory.resolve("apps.d"));
-        scan = new DirectoryScan(new ApplicationDirectory(apps), clock, Map.of());
+        scan = new DirectoryScan(new ApplicationDirectory(apps, List.of(), List.of()), clock, Map.of());
         Files.writeString(apps.resolve("a.scrimp.json"), GOOD);
         return apps;
     }

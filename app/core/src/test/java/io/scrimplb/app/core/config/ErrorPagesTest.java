@@ -90,13 +90,15 @@ final class ErrorPagesTest {
 
         for (String name : List.of(outside.toString(), "../private.html", "link.html", "/no/such.html")) {
             Files.writeString(file, application(name));
-            assertThat(new ApplicationDirectory(applications).read().problems())
+            assertThat(new ApplicationDirectory(applications, List.of(), List.of())
+                            .read()
+                            .problems())
                     .singleElement()
                     .asString()
                     .contains("is no usable page");
         }
         Files.writeString(file, application("502.html"));
-        assertThat(pages(Loading.settings(new ApplicationDirectory(applications)
+        assertThat(pages(Loading.settings(new ApplicationDirectory(applications, List.of(), List.of())
                                 .read()
                                 .applications()
                                 .get(0))
@@ -109,7 +111,10 @@ final class ErrorPagesTest {
         String slipped = "{\"name\": \"a\", \"port\": 80, \"error-pages\": {\"domains\": \"intranet.test\"}}";
         Files.writeString(directory.resolve("a.scrimp.json"), slipped);
 
-        assertThat(new ApplicationDirectory(directory).read().applications()).isEmpty();
+        assertThat(new ApplicationDirectory(directory, List.of(), List.of())
+                        .read()
+                        .applications())
+                .isEmpty();
         assertThat(backend(slipped).problems()).first().asString().contains("status of an error");
     }
 

@@ -201,11 +201,6 @@ public final class Demo implements RunningRole {
         out.flush();
     }
 
-    /** The HTTP port of the load balancer. */
-    public int port() {
-        return port;
-    }
-
     private static int freePort(int first, int last) throws IOException {
         for (int candidate = first; candidate != ANY_PORT && candidate <= last; candidate++) {
             try (ServerSocket probe = new ServerSocket()) {

@@ -34,7 +34,7 @@ final class OfferedApplicationsTest {
     private final LocalApplications local =
             new LocalApplications((from, to) -> false, true, Optional.empty(), ScrimpModules.directoryServers());
     private final OfferedApplications announcement = new OfferedApplications(
-            List.of("directory"), local, new HostLookups(this::lookUp, lookups), null, TunnelMode.ON);
+            List.of("directory"), local, new WatchedHosts(this::lookUp, lookups), null, TunnelMode.ON);
 
     @AfterEach
     void close() {
@@ -78,7 +78,7 @@ final class OfferedApplicationsTest {
 
     private @Nullable String hostAfter(String... answer) {
         records = List.of(answer);
-        lookups.advance(HostLookups.PAUSE);
+        lookups.advance(WatchedHosts.PAUSE);
         return announcement.current().applications().get(0).host();
     }
 

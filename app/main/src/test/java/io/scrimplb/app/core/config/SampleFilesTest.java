@@ -118,7 +118,8 @@ class SampleFilesTest {
 
     @Test
     void loadsAnOldApplicationFile() {
-        ApplicationDirectory.Reading reading = new ApplicationDirectory(Loading.sample("applications")).read();
+        ApplicationDirectory.Reading reading =
+                new ApplicationDirectory(Loading.sample("applications"), List.of(), List.of()).read();
 
         assertThat(reading.problems()).isEmpty();
         assertThat(reading.applications())

@@ -8,6 +8,7 @@ import io.scrimplb.app.core.admin.AdminSettings;
 import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.admin.TestAdminServer;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -63,8 +64,8 @@ class DoctorCommandTest {
     /** @param checks what the process found, as JSON */
     private int ask(String checks) throws Exception {
         byte[] answer = ("{\"role\":\"lb\",\"checks\":[" + checks + "]}").getBytes(StandardCharsets.UTF_8);
-        try (AdminServer server = AdminServer.start(
-                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null),
+        try (AdminServer server = TestAdminServer.start(
+                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null, List::of),
                 new AdminSources(
                         List::of,
                         page -> {},

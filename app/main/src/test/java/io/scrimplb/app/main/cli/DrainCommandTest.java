@@ -7,6 +7,7 @@ import io.scrimplb.app.agent.api.DrainResources;
 import io.scrimplb.app.core.admin.AdminServer;
 import io.scrimplb.app.core.admin.AdminSettings;
 import io.scrimplb.app.core.admin.AdminSources;
+import io.scrimplb.app.core.admin.TestAdminServer;
 import io.scrimplb.app.routing.condition.ConditionReports;
 import io.scrimplb.app.routing.condition.DrainControl;
 import io.scrimplb.app.routing.condition.DrainTracker;
@@ -165,8 +166,8 @@ class DrainCommandTest {
     }
 
     private static AdminServer serve(Optional<DrainControl> drain) throws Exception {
-        return AdminServer.start(
-                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), TOKEN),
+        return TestAdminServer.start(
+                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), TOKEN, List::of),
                 new AdminSources(
                         List::of,
                         page -> {},

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.app.core.admin.AdminServer;
 import io.scrimplb.app.core.admin.AdminSettings;
 import io.scrimplb.app.core.admin.AdminSources;
+import io.scrimplb.app.core.admin.TestAdminServer;
 import io.scrimplb.app.routing.api.ExplainResource;
 import io.scrimplb.app.routing.api.StatusJson;
 import io.scrimplb.app.routing.status.AdminStatus;
@@ -67,8 +68,8 @@ class ExplainCommandTest {
         port = ":" + proxy.boundListeners().get("web").getPort();
         AdminStatus status = new AdminStatus(
                 "1", "lb", Duration.ZERO, false, 1, List.of(), List.of(), List.of(), List.of(), List.of());
-        server = AdminServer.start(
-                new AdminSettings(ANY_PORT, null),
+        server = TestAdminServer.start(
+                new AdminSettings(ANY_PORT, null, List::of),
                 new AdminSources(
                         List::of,
                         page -> {},

@@ -9,6 +9,7 @@ import io.scrimplb.app.core.admin.AdminSettings;
 import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.admin.TestAdminServer;
 import io.scrimplb.app.routing.api.StatusJson;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
@@ -55,8 +56,8 @@ class OperatorDrainTest {
 
     @BeforeEach
     void start() throws Exception {
-        server = AdminServer.start(
-                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), TOKEN),
+        server = TestAdminServer.start(
+                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), TOKEN, List::of),
                 new AdminSources(
                         List::of,
                         page -> {},

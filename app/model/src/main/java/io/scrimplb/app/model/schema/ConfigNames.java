@@ -2,7 +2,6 @@ package io.scrimplb.app.model.schema;
 
 import io.scrimplb.seed.io.JsonBinding;
 import java.lang.reflect.RecordComponent;
-import java.util.Locale;
 
 /** The names of enum constants and record components in a configuration: lower case, with dashes. */
 public final class ConfigNames {
@@ -10,7 +9,7 @@ public final class ConfigNames {
 
     /** For example, {@code round-robin} for {@code ROUND_ROBIN}. */
     public static String of(Enum<?> constant) {
-        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+        return JsonBinding.label(constant);
     }
 
     /** For example, {@code cool-down} for {@code coolDown}. */

@@ -1,5 +1,7 @@
 package io.scrimplb.app.model.schema;
 
+import io.scrimplb.seed.io.IpLiteral;
+
 /**
  * A host and a port. Host names are not resolved.
  *
@@ -9,6 +11,6 @@ package io.scrimplb.app.model.schema;
 public record HostPort(String host, int port) {
     @Override
     public String toString() {
-        return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+        return IpLiteral.withPort(host, port);
     }
 }

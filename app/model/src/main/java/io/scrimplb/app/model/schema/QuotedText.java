@@ -1,5 +1,7 @@
 package io.scrimplb.app.model.schema;
 
+import io.scrimplb.seed.io.VisibleCharacters;
+
 /** Quotes user input in messages, so that a message stays one line of reasonable length. */
 public final class QuotedText {
     /** Shown instead of a secret. */
@@ -28,18 +30,7 @@ public final class QuotedText {
      */
     public static String printable(String text) {
         StringBuilder shown = new StringBuilder(text.length());
-        text.codePoints().forEach(point -> shown.appendCodePoint(isVisible(point) ? point : '?'));
+        text.codePoints().forEach(point -> shown.appendCodePoint(VisibleCharacters.contains(point) ? point : '?'));
         return shown.toString();
-    }
-
-    private static boolean isVisible(int point) {
-        return switch (Character.getType(point)) {
-            case Character.CONTROL,
-                    Character.FORMAT,
-                    Character.SURROGATE,
-                    Character.LINE_SEPARATOR,
-                    Character.PARAGRAPH_SEPARATOR -> false;
-            default -> true;
-        };
     }
 }

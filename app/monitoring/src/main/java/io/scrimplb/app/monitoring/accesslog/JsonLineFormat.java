@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.accesslog;
 
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.net.InetSocketAddress;
@@ -148,9 +149,6 @@ final class JsonLineFormat implements LineFormat {
         if (address == null) {
             return null;
         }
-        String host = address.getAddress() == null
-                ? address.getHostString()
-                : address.getAddress().getHostAddress();
-        return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + address.getPort();
+        return AddressText.of(address);
     }
 }

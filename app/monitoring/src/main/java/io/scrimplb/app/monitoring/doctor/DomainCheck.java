@@ -5,6 +5,7 @@ import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.seed.address.HostLookup;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -27,11 +28,6 @@ import java.util.stream.Collectors;
 final class DomainCheck {
     static final String NAME = "dns";
 
-    /** Looks up all addresses of a name. */
-    interface Lookup {
-        InetAddress[] all(String name) throws UnknownHostException;
-    }
-
     /** Domains that are looked up. */
     private static final int MAX_DOMAINS = 200;
 
@@ -46,7 +42,7 @@ final class DomainCheck {
     private DomainCheck() {}
 
     /** @param own addresses at which clients may reach the load balancers */
-    static List<Problem> run(Collection<String> domains, Set<InetAddress> own, Lookup lookup)
+    static List<Problem> run(Collection<String> domains, Set<InetAddress> own, HostLookup lookup)
             throws InterruptedException {
         if (domains.isEmpty()) {
             return List.of(DoctorFinding.NO_DOMAINS.of());
@@ -61,7 +57,7 @@ final class DomainCheck {
                 var unused = Worker.runOnce("check-dns", () -> {
                     for (String domain = waiting.poll(); domain != null; domain = waiting.poll()) {
                         try {
-                            found.put(domain, Arrays.asList(lookup.all(domain.replace("*.", ANY_LABEL))));
+                            found.put(domain, Arrays.asList(lookup.resolve(domain.replace("*.", ANY_LABEL))));
                         } catch (UnknownHostException e) {
                             found.put(domain, List.of());
                         }

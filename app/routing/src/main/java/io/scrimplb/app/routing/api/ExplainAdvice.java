@@ -9,8 +9,8 @@ import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.proxy.explain.Explanation;
 import io.scrimplb.proxy.explain.HypotheticalRequest;
+import io.scrimplb.seed.address.HostLookup;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,15 +33,9 @@ final class ExplainAdvice {
 
     private final TimeLimitedReader lookups = new TimeLimitedReader(LOOKUP_LIMIT, MAX_LOOKUPS);
     private final Supplier<AdminStatus> status;
-    private final Lookup lookup;
+    private final HostLookup lookup;
 
-    /** Looks up all addresses of a name. */
-    @FunctionalInterface
-    interface Lookup {
-        InetAddress[] all(String host) throws UnknownHostException;
-    }
-
-    ExplainAdvice(Supplier<AdminStatus> status, Lookup lookup) {
+    ExplainAdvice(Supplier<AdminStatus> status, HostLookup lookup) {
         this.status = status;
         this.lookup = lookup;
     }
@@ -96,7 +90,7 @@ final class ExplainAdvice {
             return false;
         }
         try {
-            return lookups.read(() -> lookup.all(host)).length == 0;
+            return lookups.read(() -> lookup.resolve(host)).length == 0;
         } catch (UnknownHostException e) {
             return true;
         } catch (IOException e) {

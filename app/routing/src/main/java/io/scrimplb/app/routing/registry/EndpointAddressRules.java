@@ -18,6 +18,8 @@ import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.UnknownHostException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Optional;
@@ -66,7 +68,7 @@ record EndpointAddressRules(
             // Without the zone of their interface, since an address with a zone does not equal the same one without.
             return NetworkInterface.networkInterfaces()
                     .flatMap(NetworkInterface::inetAddresses)
-                    .map(address -> ofBytes(address.getAddress()))
+                    .map(address -> IpLiteral.fromBytes(address.getAddress()))
                     .collect(Collectors.toUnmodifiableSet());
         } catch (SocketException e) {
             return Set.of();
@@ -264,21 +266,13 @@ record EndpointAddressRules(
         }
         byte[] bytes = host.getAddress();
         if (bytes[0] == 0x20 && bytes[1] == 0x02) {
-            return Optional.of(ofBytes(Arrays.copyOfRange(bytes, 2, 2 + IPV4_BYTES)));
+            return Optional.of(IpLiteral.fromBytes(Arrays.copyOfRange(bytes, 2, 2 + IPV4_BYTES)));
         }
         boolean translated = Arrays.equals(bytes, 0, IPV4_AT_END, NAT64, 0, IPV4_AT_END)
                 || Arrays.equals(bytes, 0, IPV4_AT_END, new byte[IPV4_AT_END], 0, IPV4_AT_END);
         return translated
-                ? Optional.of(ofBytes(Arrays.copyOfRange(bytes, IPV4_AT_END, bytes.length)))
+                ? Optional.of(IpLiteral.fromBytes(Arrays.copyOfRange(bytes, IPV4_AT_END, bytes.length)))
                 : Optional.empty();
-    }
-
-    private static InetAddress ofBytes(byte[] bytes) {
-        try {
-            return InetAddress.getByAddress(bytes);
-        } catch (UnknownHostException e) {
-            throw new IllegalArgumentException("no address has " + bytes.length + " bytes", e);
-        }
     }
 
     private static InetAddress literal(String address) {

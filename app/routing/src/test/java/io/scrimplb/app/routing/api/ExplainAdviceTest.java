@@ -11,6 +11,7 @@ import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.proxy.explain.Explanation;
 import io.scrimplb.proxy.explain.Explanation.Fate;
 import io.scrimplb.proxy.explain.HypotheticalRequest;
+import io.scrimplb.seed.address.HostLookup;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -21,9 +22,9 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
 final class ExplainAdviceTest {
-    private static final ExplainAdvice.Lookup EXISTS = host -> new InetAddress[] {InetAddress.getLoopbackAddress()};
+    private static final HostLookup EXISTS = host -> new InetAddress[] {InetAddress.getLoopbackAddress()};
 
-    private static List<String> advice(String url, ExplainAdvice.Lookup lookup, Problem... problems) {
+    private static List<String> advice(String url, HostLookup lookup, Problem... problems) {
         AdminStatus status = new AdminStatus(
                 "1",
                 "lb",

@@ -1,6 +1,7 @@
 package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.seed.address.HostLookup;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -14,17 +15,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /** Looks up the host names in the addresses of applications, and follows them. Has no thread while there is none. Thread-safe. */
-final class HostLookups implements AutoCloseable {
+final class WatchedHosts implements AutoCloseable {
     /** Between two lookups. The JVM keeps an answer for some seconds too. */
     static final Duration PAUSE = Duration.ofSeconds(2);
 
-    /** Asks the name servers. */
-    @FunctionalInterface
-    interface Resolver {
-        InetAddress[] resolve(String host) throws UnknownHostException;
-    }
-
-    private final Resolver resolver;
+    private final HostLookup resolver;
     private final Worker worker;
     private final Map<String, InetAddress> addresses = new ConcurrentHashMap<>();
     private final Set<String> unknown = ConcurrentHashMap.newKeySet();
@@ -32,7 +27,7 @@ final class HostLookups implements AutoCloseable {
     private Worker.Scheduled lookups = Worker.Scheduled.NONE;
     private volatile Runnable changed = () -> {};
 
-    HostLookups(Resolver resolver, Worker worker) {
+    WatchedHosts(HostLookup resolver, Worker worker) {
         this.resolver = resolver;
         this.worker = worker;
     }
