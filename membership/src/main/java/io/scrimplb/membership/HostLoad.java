@@ -11,7 +11,7 @@ package io.scrimplb.membership;
 public record HostLoad(double cpu, int cores, long memoryUsedBytes, long memoryBytes) {
     public HostLoad {
         if (!isValid(cpu, cores, memoryUsedBytes, memoryBytes)) {
-            throw new IllegalArgumentException("impossible load of a host: " + cpu + " of " + cores + " cores, "
+            throw new IllegalArgumentException("invalid host load: " + cpu + " of " + cores + " cores, "
                     + memoryUsedBytes + " of " + memoryBytes + " bytes");
         }
     }

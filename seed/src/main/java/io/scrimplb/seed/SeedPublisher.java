@@ -150,7 +150,7 @@ public final class SeedPublisher implements AutoCloseable {
         } catch (SeedConflictException e) {
             report(PushResult.CONFLICT);
             if (attempt >= MAX_ATTEMPTS) {
-                failed("other members write to " + provider.location() + " all the time");
+                failed("every attempt to update " + provider.location() + " conflicted with a write by another member");
                 return;
             }
             int pause = time.random().nextInt(1, CONFLICT_BACKOFF_MILLIS * attempt + 1);
@@ -159,7 +159,7 @@ public final class SeedPublisher implements AutoCloseable {
             failed(String.valueOf(e.getMessage()));
         } catch (Throwable e) {
             // A bug in a provider, or a missing class, must not end the publisher.
-            log.debug("seed provider {} threw", provider.type(), e);
+            log.debug("seed provider {} failed", provider.type(), e);
             failed("provider " + provider.type() + " failed unexpectedly: " + e);
         }
     }
@@ -232,7 +232,7 @@ public final class SeedPublisher implements AutoCloseable {
         unseen = false;
         // One log line covers other errors that have ended with this.
         failuresInARow = 0;
-        log.info("{} is at {} again", seed.hostPort(), provider.location());
+        log.info("{} is listed in {} again", seed.hostPort(), provider.location());
         succeeded(seed);
     }
 
@@ -292,7 +292,7 @@ public final class SeedPublisher implements AutoCloseable {
         try {
             listener.pushed(provider.type(), result);
         } catch (RuntimeException e) {
-            log.debug("a push listener threw", e);
+            log.debug("a push listener failed", e);
         }
     }
 
@@ -336,7 +336,7 @@ public final class SeedPublisher implements AutoCloseable {
             int pause = time.random().nextInt(1, CONFLICT_BACKOFF_MILLIS + 1);
             time.timer().after(Duration.ofMillis(pause), () -> withdraw(attempt + 1, gone));
         } catch (Throwable e) {
-            log.debug("cannot remove the own address from {}", provider.location(), e);
+            log.debug("cannot remove this load balancer's address from {}", provider.location(), e);
             gone.complete(false);
         }
     }

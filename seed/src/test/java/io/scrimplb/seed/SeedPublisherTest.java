@@ -159,7 +159,7 @@ final class SeedPublisherTest {
         SeedPublisher publisher = publisher("a");
         timer.advance(Duration.ofSeconds(60));
         assertThat(publisher.status().lastError())
-                .hasValueSatisfying(e -> assertThat(e).contains("other members write"));
+                .hasValueSatisfying(e -> assertThat(e).contains("conflicted with a write by another member"));
         store.beforeWrite = null;
         timer.advance(Duration.ofSeconds(70));
         assertThat(publisher.status().lastError()).isEmpty();

@@ -57,7 +57,7 @@ public final class AnnouncementExchange {
     private static final Logger LOG = LoggerFactory.getLogger(AnnouncementExchange.class);
 
     private static final String TOO_LARGE = "its announcement has more than " + WireLimits.TOKEN_MESSAGE_BYTES
-            + " bytes, the most for a member with a join token; its last announcement stays in use: announce fewer"
+            + " bytes, which is the limit for a member with a join token; its last announcement stays in use: announce fewer"
             + " applications, or join with the cluster secret";
 
     private final WireCodec codec = new WireCodec();
@@ -121,7 +121,7 @@ public final class AnnouncementExchange {
         reports.retain(next.members().stream().map(Member::id).collect(Collectors.toSet()));
         if (enough && backends.leftOut() > 0) {
             trouble("the cluster has more than " + BackendTable.MAX_BACKENDS + " backends: the applications of "
-                    + backends.leftOut() + " of them are not used; divide them among clusters of different names");
+                    + backends.leftOut() + " of them are not used; split the backends into separate clusters");
         }
         if (!newLoadBalancers.isEmpty()) {
             backends.known().forEach((id, known) -> {
@@ -217,7 +217,8 @@ public final class AnnouncementExchange {
      */
     public void send(String loadBalancerId, String topic, String content) {
         if (!WireLimits.TOPIC.matcher(topic).matches() || content.length() > WireLimits.MESSAGE_CHARS) {
-            throw new IllegalArgumentException("a note about " + topic + " of " + content.length() + " characters");
+            throw new IllegalArgumentException(
+                    "invalid message with topic " + topic + " and " + content.length() + " characters");
         }
         view.member(loadBalancerId)
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
@@ -410,14 +411,18 @@ public final class AnnouncementExchange {
                 || message instanceof WireMessage.Report
                 || message instanceof WireMessage.Progress
                 || message instanceof WireMessage.Answer) {
-            return from == Role.LOAD_BALANCER ? Optional.empty() : Optional.of("only load balancers may send it");
+            return from == Role.LOAD_BALANCER
+                    ? Optional.empty()
+                    : Optional.of("only load balancers may send this type of message");
         }
         if (message instanceof WireMessage.PeerMessage || message instanceof WireMessage.RelayedAnnouncement) {
             return from == Role.LOAD_BALANCER && to == Role.LOAD_BALANCER
                     ? Optional.empty()
-                    : Optional.of("only load balancers may send it, and only to each other");
+                    : Optional.of("this type of message is only allowed between load balancers");
         }
-        return to == Role.LOAD_BALANCER ? Optional.empty() : Optional.of("only load balancers may get it");
+        return to == Role.LOAD_BALANCER
+                ? Optional.empty()
+                : Optional.of("only load balancers may receive this type of message");
     }
 
     private void announced(String id, BackendTable.Known known) {
@@ -431,7 +436,8 @@ public final class AnnouncementExchange {
     private void complain(Member sender, String why) {
         hostile.increment();
         if (loggedMessages.first(sender.id())) {
-            trouble("a message from " + describe(sender) + " is ignored; more of them are only counted: " + why);
+            trouble("a message from " + describe(sender)
+                    + " was ignored (further invalid messages are counted but not logged): " + why);
         }
     }
 

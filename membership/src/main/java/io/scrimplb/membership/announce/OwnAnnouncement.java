@@ -68,7 +68,7 @@ public final class OwnAnnouncement {
                 good.add(application);
             } else {
                 problems.add("application " + application.name()
-                        + " is announced only once: there are two with this name and address");
+                        + " is announced only once: two applications have the same name and address");
             }
         }
         makeRoom(good, problems);

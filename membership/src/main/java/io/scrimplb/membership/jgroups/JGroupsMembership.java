@@ -229,7 +229,7 @@ public final class JGroupsMembership implements Membership {
     @Override
     public void send(String loadBalancerId, String topic, String content) {
         if (spec.role() != Role.LOAD_BALANCER) {
-            throw new IllegalStateException("only a load balancer sends notes");
+            throw new IllegalStateException("only a load balancer can send messages to its peers");
         }
         dispatcher.send(loadBalancerId, topic, content);
     }
@@ -237,7 +237,7 @@ public final class JGroupsMembership implements Membership {
     @Override
     public void report(String backendId, List<String> problems) {
         if (spec.role() != Role.LOAD_BALANCER) {
-            throw new IllegalStateException("only a load balancer sends reports");
+            throw new IllegalStateException("only a load balancer can send reports");
         }
         dispatcher.report(backendId, problems);
     }
@@ -256,7 +256,7 @@ public final class JGroupsMembership implements Membership {
     @Override
     public void progress(String backendId, DrainProgress progress) {
         if (spec.role() != Role.LOAD_BALANCER) {
-            throw new IllegalStateException("only a load balancer answers a backend");
+            throw new IllegalStateException("only a load balancer can report drain progress");
         }
         dispatcher.progress(backendId, progress);
     }
@@ -367,7 +367,7 @@ public final class JGroupsMembership implements Membership {
         } catch (TimeoutException e) {
             return false;
         } catch (ExecutionException e) {
-            throw new IllegalStateException("joined never fails", e);
+            throw new IllegalStateException("unexpected failure while waiting to join", e);
         }
     }
 

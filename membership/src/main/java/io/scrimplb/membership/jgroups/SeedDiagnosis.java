@@ -30,8 +30,9 @@ final class SeedDiagnosis {
     /** Time for a member at a seed to find a cluster itself. */
     private static final long NO_CLUSTER_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-    private static final String NAME_UNKNOWN = "its name is unknown; check the spelling, and the DNS of this machine";
-    private static final String SILENT = "no answer; check the address, and the firewalls on the way";
+    private static final String NAME_UNKNOWN =
+            "the host name cannot be resolved; check its spelling and this machine's DNS settings";
+    private static final String SILENT = "no answer; check the address and any firewalls in between";
 
     private final String clusterName;
     private final Role role;
@@ -97,7 +98,7 @@ final class SeedDiagnosis {
                 DialResult found = resultOf(address);
                 if (found.outcome().mayBeAMember()) {
                     String cause = found.outcome() == DialResult.Outcome.MEMBER
-                            ? "a member answers there, but has not taken this one in yet"
+                            ? "a member answers there, but has not admitted this member yet"
                             : cause(found, PATIENCE_NANOS, false).orElse(SILENT);
                     return Optional.of(notFound(List.of(seed.getKey()), cause));
                 }
@@ -125,7 +126,7 @@ final class SeedDiagnosis {
     }
 
     private String notFound(List<String> seeds, String cause) {
-        return "the cluster '" + clusterName + "' is not found at the seed" + (seeds.size() == 1 ? " " : "s ")
+        return "the cluster '" + clusterName + "' was not found at the seed" + (seeds.size() == 1 ? " " : "s ")
                 + String.join(", ", seeds) + ": " + cause;
     }
 
@@ -152,7 +153,7 @@ final class SeedDiagnosis {
     private Optional<String> cause(DialResult found, long searchedNanos, boolean wouldFound) {
         String detail = found.detail();
         String founding = wouldFound && found.outcome().forbidsFounding()
-                ? "; this load balancer founds no second cluster beside it"
+                ? "; this load balancer will not start a second cluster"
                 : "";
         return switch (found.outcome()) {
             case UNKNOWN -> Optional.empty();
@@ -166,16 +167,16 @@ final class SeedDiagnosis {
                         ? Optional.empty()
                         : afterPatience(
                                 searchedNanos,
-                                "that is this backend itself; name the address and the cluster port of a load balancer");
+                                "the address belongs to this backend itself; use the address and cluster port of a load balancer");
             case NOT_A_MEMBER ->
                 afterPatience(
                         searchedNanos,
-                        "something answers there that is no member of a cluster; check the address and the port");
+                        "the service at that address is not a cluster member; check the address and the port");
             case OTHER_CLUSTER ->
-                Optional.of("the cluster there is called '" + detail + "'; set cluster-name to the same on both");
+                Optional.of("the cluster there is called '" + detail + "'; set the same cluster-name on both members");
             case OTHER_VERSION ->
-                Optional.of("it speaks another version of the cluster's protocol (" + detail + ", this one " + versions
-                        + "); update the older of the two" + founding);
+                Optional.of("it uses another version of the cluster protocol (" + detail + ", while this member uses "
+                        + versions + "); update the older of the two" + founding);
             case SECRET_WANTED ->
                 Optional.of("the cluster there has a cluster-secret and this member has none; " + invite() + founding);
             case NO_SECRET ->
@@ -186,19 +187,19 @@ final class SeedDiagnosis {
                         + " members, or " + invite() + founding);
             case TOKEN_EXPIRED ->
                 Optional.of("the join-token of this member has expired" + (detail.isEmpty() ? "" : " (" + detail + ")")
-                        + "; make a new one there with 'token create'");
+                        + "; run 'scrimp token create' on a load balancer to get a new token");
             case REVOKED -> Optional.of("this machine or its token was revoked; " + invite() + founding);
-            case NOT_GRANTED -> Optional.of("it does not let this member in: " + detail + founding);
+            case NOT_GRANTED -> Optional.of("it refused this member: " + detail + founding);
             case MEMBER ->
                 searchedNanos < NO_CLUSTER_NANOS
                         ? Optional.empty()
-                        : Optional.of("the member there has found no cluster itself; see its log");
+                        : Optional.of("the member at that address has not joined a cluster either; see its log");
         };
     }
 
     private String invite() {
         return "run 'scrimp invite" + (role == Role.BACKEND ? "" : " --role lb")
-                + "' on a load balancer, and here the command that it prints";
+                + "' on a load balancer, then run the printed command on this machine";
     }
 
     private static Optional<String> afterPatience(long searchedNanos, String cause) {

@@ -238,7 +238,7 @@ final class SeedDiscovery extends Discovery {
         try {
             down_prot.down(request);
         } catch (RuntimeException e) {
-            LOG.debug("no discovery request to {}: {}", request.getDest(), e.getMessage());
+            LOG.debug("cannot send a discovery request to {}: {}", request.getDest(), e.getMessage());
         }
     }
 
@@ -286,7 +286,7 @@ final class SeedDiscovery extends Discovery {
             }
         }
         String line = addresses.isEmpty()
-                ? "looking for a load balancer, but no seed names one yet"
+                ? "looking for a load balancer, but the seed list is still empty"
                 : "looking for a load balancer at " + String.join(", ", addresses);
         // Nothing is known before the seeds were read.
         if ((resolved.read() || !addresses.isEmpty()) && !line.equals(logged)) {

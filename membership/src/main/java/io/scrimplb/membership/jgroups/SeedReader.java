@@ -163,7 +163,7 @@ final class SeedReader implements AutoCloseable {
             failed(String.valueOf(e.getMessage()));
         } catch (Throwable e) {
             // The provider breaks its contract, or some of its classes are missing.
-            LOG.debug("seed provider {} threw", provider.type(), e);
+            LOG.debug("seed provider {} failed", provider.type(), e);
             failed("provider " + provider.type() + " failed unexpectedly: " + e);
         }
     }

@@ -10,8 +10,9 @@ import org.jgroups.util.Util;
 
 /** Checks the bind address and the host name of this machine before the cluster starts. */
 final class StartChecks {
-    private static final String NEEDS_SECRET = "a public address needs a cluster-secret ('secret' prints a new one);"
-            + " set it on all members, or bind a loopback or private address (a VPN's will do)";
+    private static final String NEEDS_SECRET =
+            "a public address needs a cluster-secret (generate one with 'scrimp secret');"
+                    + " set it on all members, or bind a loopback or private address (such as a VPN address)";
 
     /** A faster look-up is not worth a message, ms. */
     private static final long SLOW_MILLIS = 2_000;
@@ -32,7 +33,7 @@ final class StartChecks {
         if (address.isAnyLocalAddress()) {
             throw new MembershipException(
                     Reason.ADDRESS_REFUSED,
-                    "bind-address " + address.getHostAddress() + " would open the cluster's port on every address: "
+                    "bind-address " + address.getHostAddress() + " would open the cluster port on every address: "
                             + NEEDS_SECRET);
         }
         if (!PrivateAddresses.isPrivate(address)) {
@@ -59,6 +60,6 @@ final class StartChecks {
         return millis < SLOW_MILLIS
                 ? Optional.empty()
                 : Optional.of("looking up this machine's own host name took " + millis / 1_000
-                        + " s at the start: put the name into /etc/hosts");
+                        + " s during startup: add the name to /etc/hosts");
     }
 }

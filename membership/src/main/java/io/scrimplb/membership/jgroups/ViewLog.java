@@ -33,7 +33,7 @@ final class ViewLog {
                     size);
         } else if (role == Role.BACKEND && has != hasLoadBalancer) {
             if (has) {
-                LOG.info("back with a load balancer in the cluster '{}', {}", clusterName, size);
+                LOG.info("reconnected to a load balancer in the cluster '{}', {}", clusterName, size);
             } else {
                 LOG.warn("no load balancer is left in the cluster '{}'; searching for one", clusterName);
             }

@@ -54,7 +54,7 @@ final class AllowedHeaders {
     static Header[] read(DataInput in) throws IOException, ClassNotFoundException {
         int count = in.readShort();
         if (count < 0 || count > MAX_HEADERS) {
-            throw new IOException("a message with " + count + " headers");
+            throw new IOException("invalid header count " + count);
         }
         // JGroups expects a free place at the end.
         Header[] headers = new Header[count + 1];
@@ -66,11 +66,11 @@ final class AllowedHeaders {
             }
             Header header = known.get();
             if (in.readShort() != header.getMagicId()) {
-                throw new IOException("a header that does not belong to its protocol");
+                throw new IOException("the header type does not match its protocol");
             }
             for (int before = 0; before < i; before++) {
                 if (headers[before].getProtId() == protocol) {
-                    throw new IOException("two headers of one protocol");
+                    throw new IOException("duplicate protocol header");
                 }
             }
             header.readFrom(in);
@@ -90,7 +90,7 @@ final class AllowedHeaders {
         public void readFrom(DataInput in) throws IOException, ClassNotFoundException {
             super.readFrom(in);
             if (type == Type.INFO && (view_id == null || view_id.getCreator() == null)) {
-                throw new IOException("a merge report without a view id");
+                throw new IOException("the merge report has no view id");
             }
         }
     }
@@ -105,7 +105,7 @@ final class AllowedHeaders {
         public void readFrom(DataInput in) throws IOException, ClassNotFoundException {
             super.readFrom(in);
             if (view_id == null || view_id.getCreator() == null) {
-                throw new IOException("a stability message without a view id");
+                throw new IOException("the stability message has no view id");
             }
         }
     }

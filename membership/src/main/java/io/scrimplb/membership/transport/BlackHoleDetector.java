@@ -175,7 +175,8 @@ final class BlackHoleDetector {
     }
 
     private static String message(Suspect suspect) {
-        return "big packets to " + suspect.remote().getAddress().getHostAddress() + " get lost: lower the MTU of "
+        return "large packets to " + suspect.remote().getAddress().getHostAddress()
+                + " are being dropped: lower the MTU of "
                 + networkInterface(suspect.local().getAddress()) + " to " + SAFE_MTU
                 + ", or allow ICMP 'fragmentation needed' in the firewalls on the path";
     }

@@ -73,13 +73,14 @@ final class ClusterPort {
         if (!assignable(spec.bindAddress())) {
             return new MembershipException(
                     Reason.ADDRESS_REFUSED,
-                    "bind-address " + at + " is not an address of this machine: set bind-address to one that is",
+                    "bind-address " + at + " is not an address of this machine: set bind-address to a local address",
                     failure);
         }
         String ports = last == spec.bindPort() ? "port " + last : "ports " + spec.bindPort() + " to " + last;
         return new MembershipException(
                 Reason.PORT_TAKEN,
-                "cluster " + ports + " on " + at + " cannot be bound: free it or set port to another one",
+                "cluster " + ports + " on " + at
+                        + " cannot be bound: stop the program that uses it, or set port to a different value",
                 failure);
     }
 

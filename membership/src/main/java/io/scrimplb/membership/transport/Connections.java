@@ -212,7 +212,7 @@ final class Connections {
             if (connection.overdue(now)) {
                 connection.abort();
             } else if (now - connection.createdNanos() > OPEN_NANOS) {
-                connection.timedOut("it did not introduce itself in time");
+                connection.timedOut("the handshake timed out");
             }
         }
         open.sweep(now);

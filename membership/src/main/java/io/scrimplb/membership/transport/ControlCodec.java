@@ -64,33 +64,33 @@ final class ControlCodec {
 
     static ControlMessage decode(byte[] bytes, int offset, int length) throws BadFrameException {
         if (length > MAX_BYTES) {
-            throw new BadFrameException("a control frame of " + length + " bytes");
+            throw new BadFrameException("the control frame is too large (" + length + " bytes)");
         }
         JsonNode json;
         try {
             json = JSON.readTree(bytes, offset, length);
         } catch (IOException e) {
-            throw new BadFrameException("a control frame that is not JSON");
+            throw new BadFrameException("the control frame is not JSON");
         }
         if (json == null || !json.isObject()) {
-            throw new BadFrameException("a control frame that is not an object");
+            throw new BadFrameException("the control frame is not an object");
         }
         try {
             return json.path("type").asText().equals("refused")
                     ? BINDING.fromTree(json, Refusal.class).toMessage()
                     : check(BINDING.fromTree(json, ControlMessage.class));
         } catch (JsonBindingException e) {
-            throw new BadFrameException("a malformed control frame (" + e.getMessage() + ")");
+            throw new BadFrameException("malformed control frame (" + e.getMessage() + ")");
         }
     }
 
     private static ControlMessage check(ControlMessage message) throws BadFrameException {
         if (message instanceof ControlMessage.Hello hello && hello.cluster().length() > CLUSTER_CHARS) {
-            throw new BadFrameException("a control frame without a proper cluster");
+            throw new BadFrameException("the cluster name is too long");
         }
         if (message instanceof ControlMessage.Certificates certificates
                 && certificates.chain().size() > MAX_CHAIN) {
-            throw new BadFrameException("a malformed list of certificates");
+            throw new BadFrameException("malformed list of certificates");
         }
         return message;
     }
@@ -150,12 +150,12 @@ final class ControlCodec {
                     || ip == null
                     || port < 1
                     || port > MAX_PORT) {
-                throw new IllegalArgumentException("a malformed member");
+                throw new IllegalArgumentException("malformed member");
             }
             Role known = switch (role) {
                 case "lb" -> Role.LOAD_BALANCER;
                 case "backend" -> Role.BACKEND;
-                default -> throw new IllegalArgumentException("an unknown role");
+                default -> throw new IllegalArgumentException("unknown role");
             };
             return new ControlMessage.Self(
                     UUID.fromString(id), known, name, new InetSocketAddress(IpLiteral.fromBytes(ip), port));

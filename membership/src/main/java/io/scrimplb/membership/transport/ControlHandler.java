@@ -116,14 +116,14 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         }
         if (tunnels != null && !connection.relayed() && TunnelTls.PROTOCOL.equals(tls.applicationProtocol())) {
             if (handshakes.isRevoked(proof)) {
-                connection.bad("a tunnel of a member that is revoked");
+                connection.bad("a revoked member tried to open a tunnel");
             } else {
                 tunnels.proved(connection, ctx.channel(), proof);
             }
             return;
         }
         if (!ControlCodec.APPLICATION_PROTOCOL.equals(tls.engine().getApplicationProtocol())) {
-            connection.bad("it did not choose the cluster's protocol by ALPN");
+            connection.bad("the peer did not select the cluster protocol with ALPN");
             return;
         }
         connections.advanced(connection, HandshakeLimit.Stage.HANDSHAKE, HandshakeLimit.Stage.PROVED);
@@ -159,7 +159,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         } else if (message instanceof ControlMessage.Refused refused && connection.dialled() && introducing) {
             connection.fail(new DialResult(refused.reason().outcome(), refused.detail()));
         } else {
-            throw new BadFrameException("an unexpected control frame");
+            throw new BadFrameException("unexpected control frame");
         }
     }
 
@@ -231,7 +231,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         }
         JoinPolicy.Decision decision = policy.decide(welcome, proof);
         if (decision.refusal() != null) {
-            connection.report("a member that is not what it says");
+            connection.report("the peer's identity or version was rejected");
             connection.fail(new DialResult(decision.refusal().outcome(), decision.detail()));
             return;
         }

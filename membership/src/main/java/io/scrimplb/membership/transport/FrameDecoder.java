@@ -39,11 +39,11 @@ final class FrameDecoder extends ByteToMessageDecoder {
         }
         int length = in.getInt(in.readerIndex());
         if (length < 1 || length > maxFrameBytes()) {
-            throw new BadFrameException("a frame of " + length + " bytes");
+            throw new BadFrameException("invalid frame length " + length);
         }
         byte kind = in.getByte(in.readerIndex() + Integer.BYTES);
         if (kind < Frames.CONTROL || kind > highestKind()) {
-            throw new BadFrameException("a frame of kind " + kind);
+            throw new BadFrameException("unexpected frame kind " + kind);
         }
         if (in.readableBytes() < Integer.BYTES + length) {
             incomplete(in.readableBytes());

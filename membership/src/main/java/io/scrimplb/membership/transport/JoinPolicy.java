@@ -99,7 +99,8 @@ final class JoinPolicy {
                 && now.isAfter(grant.joinsUntil().get().plus(CLOCK_TOLERANCE))) {
             // Without the time here: each attempt would have another text, and be logged again.
             return Decision.refuse(
-                    RefusalReason.TOKEN_EXPIRED, "since " + grant.joinsUntil().get() + " by the clock there");
+                    RefusalReason.TOKEN_EXPIRED,
+                    "since " + grant.joinsUntil().get() + ", according to the other member's clock");
         }
         return new Decision(null, "", grant);
     }

@@ -193,7 +193,7 @@ final class MemberConnection {
     /** Opens the connection after both sides have introduced themselves. Closes it instead if a relay has announced a different member. */
     void opened(RemoteMember member) {
         if (circuit != null && !circuit.circuit().member().equals(member.id())) {
-            bad("a relay that names another member");
+            bad("the peer is not the member that the relay announced");
             return;
         }
         peer = member;
@@ -301,7 +301,7 @@ final class MemberConnection {
             // Connections break; that is nobody's fault.
             fail(result);
         } else if (state == State.OPEN) {
-            bad("an error while it was open: " + cause.getClass().getSimpleName());
+            bad("unexpected error on an open connection: " + cause.getClass().getSimpleName());
         } else if (dialled()) {
             fail(DialResult.of(TlsHandshakes.outcomeOf(cause)));
         } else {

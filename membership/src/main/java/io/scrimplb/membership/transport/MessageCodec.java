@@ -58,20 +58,20 @@ final class MessageCodec {
      */
     static Message read(RemoteMember from, byte[] frame) throws IOException {
         if (frame.length < MIN_BYTES || (frame[0] != UNICAST && frame[0] != MULTICAST)) {
-            throw new BadFrameException("a malformed message");
+            throw new BadFrameException("malformed message");
         }
         ByteArrayDataInputStream in = new ByteArrayDataInputStream(frame, 1, frame.length);
         try {
             Message message = MessageFactory.create(in.readShort());
             message.readFrom(in);
             if (!speaksForItself(message, from.address()) || !discoveryLengthFits(message)) {
-                throw new BadFrameException("a message in another member's name, or with a false length");
+                throw new BadFrameException("the message has a forged sender or an invalid length");
             }
             return message;
         } catch (BadFrameException e) {
             throw e;
         } catch (IOException | ClassNotFoundException | RuntimeException e) {
-            throw new BadFrameException("a message that cannot be read");
+            throw new BadFrameException("the message cannot be parsed");
         }
     }
 

@@ -130,14 +130,14 @@ final class NetworkWatch implements AutoCloseable {
                 loop.execute(() -> connections.abortFrom(lost));
             }
             for (InetAddress gone : listening.check(listenAddresses)) {
-                report("this host lost the address " + gone.getHostAddress()
-                        + ", where the cluster's port listens, so nobody can join here: restore the address. If"
-                        + " this load balancer does not move to another one by itself, restart it");
+                report(
+                        "this host lost the address " + gone.getHostAddress()
+                                + ", to which the cluster port is bound, so other members cannot connect: restore the address, or restart this load balancer if it does not switch to another address automatically");
             }
 
             blackHoles.check(suspects).forEach(this::report);
         } catch (RejectedExecutionException e) {
-            LOG.debug("the network is not checked", e);
+            LOG.debug("skipped the network check", e);
         } catch (RuntimeException e) {
             LOG.error("checking the network failed; trying again", e);
         } catch (OutOfMemoryError e) {

@@ -130,7 +130,7 @@ final class OpenConnections {
                 connection.abort();
             } else if (connection.liveness().partialFrameNanos() != 0
                     && now - connection.liveness().partialFrameNanos() > FRAME_NANOS) {
-                connection.timedOut("a frame that did not end");
+                connection.timedOut("timed out waiting for the rest of a frame");
             } else if (isSpare(connection, now) || isForgotten(connection, now)) {
                 connection.closeOrderly();
             }

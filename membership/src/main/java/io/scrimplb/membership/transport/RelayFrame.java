@@ -74,14 +74,14 @@ record RelayFrame(
             byte[] address = new byte[Byte.toUnsignedInt(in.get())];
             in.get(address);
             if (in.remaining() > MAX_DATA_BYTES) {
-                throw new BadFrameException("a relay frame of " + bytes.length + " bytes");
+                throw new BadFrameException("the relay frame is too large (" + bytes.length + " bytes)");
             }
             byte[] data = new byte[in.remaining()];
             in.get(data);
             InetAddress seenAt = address.length == 0 ? null : InetAddress.getByAddress(address);
             return new RelayFrame(type, member, circuit, sequence, seenAt, data);
         } catch (BufferUnderflowException | ArrayIndexOutOfBoundsException | UnknownHostException e) {
-            throw new BadFrameException("a malformed relay frame");
+            throw new BadFrameException("malformed relay frame");
         }
     }
 }

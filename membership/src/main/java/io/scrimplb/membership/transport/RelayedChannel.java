@@ -83,7 +83,7 @@ final class RelayedChannel extends AbstractChannel {
                 bytes.readBytes(data);
                 if (!toRelay.test(
                         new RelayFrame(RelayFrame.Type.DATA, circuit.member(), circuit.number(), sent++, null, data))) {
-                    throw new IOException("the relay does not take any more");
+                    throw new IOException("the connection to the relay is closed or congested");
                 }
             }
             buffers.remove();

@@ -69,7 +69,7 @@ public final class SafeMessages extends MessageFactory {
         if (in instanceof ByteArrayDataInputStream frame) {
             return frame.limit() - frame.position();
         }
-        throw new IOException("not read from a frame");
+        throw new IOException("messages can only be read from a frame");
     }
 
     /** Size of a message's payload, bytes; 0 if it was not read from a frame and has no array. */
@@ -83,7 +83,7 @@ public final class SafeMessages extends MessageFactory {
     /** Reads flags and headers. Addresses are refused, because the connection knows them. */
     private static Header[] readHeaders(BaseMessage message, DataInput in) throws IOException, ClassNotFoundException {
         if (in.readByte() != 0) {
-            throw new IOException("a message that contains addresses");
+            throw new IOException("a message must not contain addresses");
         }
         message.setFlag(in.readShort(), false, false);
         return AllowedHeaders.read(in);
@@ -173,7 +173,7 @@ public final class SafeMessages extends MessageFactory {
         /** Checks the first number, a count of bits. JGroups allocates memory for that many and visits each. */
         private static void checkSeqnoList(DataInput in) throws IOException {
             if (remaining(in) < Integer.BYTES || !(in instanceof ByteArrayDataInputStream frame)) {
-                throw new IOException("a list of missing messages without its length");
+                throw new IOException("the list of missing messages has no length");
             }
             int start = frame.position();
             int bits = frame.readInt();

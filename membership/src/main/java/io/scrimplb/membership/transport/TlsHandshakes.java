@@ -147,7 +147,7 @@ final class TlsHandshakes implements AutoCloseable {
 
     private Credentials credentials() {
         if (credentials == null) {
-            throw new IllegalStateException("a cluster without a secret");
+            throw new IllegalStateException("the cluster has no secret");
         }
         return credentials;
     }

@@ -95,7 +95,7 @@ final class TunnelTls {
             if (!handshake.isSuccess()) {
                 refuse(ctx, "the handshake failed: " + TlsHandshakes.describe(handshake.cause()));
             } else if (!PROTOCOL.equals(tls.applicationProtocol()) || !admit()) {
-                refuse(ctx, "it is no load balancer of this cluster");
+                refuse(ctx, "the peer is not a load balancer of this cluster");
             } else {
                 ctx.pipeline().remove(this);
             }

@@ -68,7 +68,7 @@ final class CertificateWriter {
                     CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(der));
             // The factory also accepts PEM, and ignores bytes after the end.
             if (!Arrays.equals(certificate.getEncoded(), der)) {
-                throw new CertificateException("it is not one certificate in DER");
+                throw new CertificateException("expected exactly one DER-encoded certificate");
             }
             return certificate;
         } catch (RuntimeException e) {
@@ -118,7 +118,7 @@ final class CertificateWriter {
         try {
             return read(der);
         } catch (CertificateException e) {
-            throw new IllegalStateException("cannot read a new certificate", e);
+            throw new IllegalStateException("cannot parse the generated certificate", e);
         }
     }
 }

@@ -43,10 +43,10 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
      */
     VerifiedMember verify(X509Certificate @Nullable [] chain) throws TrustException {
         if (chain == null || chain.length == 0) {
-            throw malformed("it showed no certificate");
+            throw malformed("the peer presented no certificate");
         }
         if (chain.length > MAX_CHAIN) {
-            throw malformed("it showed " + chain.length + " certificates, more than " + MAX_CHAIN);
+            throw malformed("the peer presented " + chain.length + " certificates, but the limit is " + MAX_CHAIN);
         }
         // Cheap checks come before the signatures.
         for (X509Certificate certificate : chain) {
@@ -74,7 +74,7 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
             Certificate[] shown = session.getPeerCertificates();
             return Arrays.copyOf(shown, shown.length, X509Certificate[].class);
         } catch (SSLPeerUnverifiedException e) {
-            throw malformed("it showed no certificate");
+            throw malformed("the peer presented no certificate");
         } catch (ArrayStoreException e) {
             throw malformed("its certificate is not X.509");
         }
@@ -123,7 +123,7 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
     /** The owner of a token can put anything into the certificates that it signs, so only their keys are used. */
     private static void checkUnderToken(X509Certificate member, X509Certificate token) throws TrustException {
         if (!member.getIssuerX500Principal().equals(token.getSubjectX500Principal())) {
-            throw malformed("its certificate and its token do not belong together");
+            throw malformed("its certificate does not match its token");
         }
         checkSignature(member, token.getPublicKey());
         Optional<GrantExtension> extension = GrantExtension.of(member);
@@ -143,7 +143,7 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
         if (certificate.getVersion() != VERSION
                 || !CertificateWriter.ECDSA_SHA256.equals(certificate.getSigAlgOID())
                 || !P256.isKey(certificate.getPublicKey())) {
-            throw malformed("its certificate is not one of a Scrimp LB cluster");
+            throw malformed("its certificate was not issued by a Scrimp LB cluster");
         }
     }
 
@@ -155,11 +155,11 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
             }
         }
         if (!ClusterAuthority.isName(name) || top.getExtensionValue(GrantExtension.OID) == null) {
-            throw malformed("its certificate is not one of a Scrimp LB cluster");
+            throw malformed("its certificate was not issued by a Scrimp LB cluster");
         }
         throw new TrustException(
                 Reason.OTHER_SECRET,
-                "its certificate was made from another cluster-secret (" + name.getName() + "; ours is "
+                "its certificate was issued with another cluster-secret (" + name.getName() + "; ours is "
                         + trusted.get(0).name().getName() + ")");
     }
 
@@ -173,7 +173,7 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
     }
 
     private static TrustException otherPurpose() {
-        return malformed("its certificate is for another purpose");
+        return malformed("its certificate was issued for another purpose");
     }
 
     private static TrustException malformed(String message) {

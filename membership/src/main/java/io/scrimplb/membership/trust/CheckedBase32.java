@@ -32,7 +32,7 @@ final class CheckedBase32 {
      */
     static String encode(int[] symbols) {
         if (symbols.length > MAX_CHARS - CHECK_CHARS) {
-            throw new IllegalArgumentException("too long for the code");
+            throw new IllegalArgumentException("the input is too long for the checksum");
         }
         int[] padded = Arrays.copyOf(symbols, symbols.length + CHECK_CHARS);
         int[] rest = remainder(padded);

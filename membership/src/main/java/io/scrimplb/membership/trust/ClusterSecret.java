@@ -40,7 +40,7 @@ public final class ClusterSecret {
     private static final int RANDOM_CHARS = 26;
     private static final int BODY_CHARS = RANDOM_CHARS + CheckedBase32.CHECK_CHARS;
     private static final int MAX_CHARS = 1024;
-    private static final String CURE = "; 'scrimp secret' prints a good one";
+    private static final String CURE = "; generate a strong secret with 'scrimp secret'";
 
     private final String text;
     private final boolean generated;
@@ -83,14 +83,14 @@ public final class ClusterSecret {
             throw refused("it has more than " + MAX_CHARS + " characters; is it the right file?");
         }
         if (stripped.codePoints().anyMatch(Character::isISOControl)) {
-            throw refused("it has a line end or another control character in it; is it the right file?");
+            throw refused("it contains a line break or another control character; is it the right file?");
         }
         String lower = stripped.toLowerCase(Locale.ROOT);
         if (lower.startsWith(JoinToken.PREFIX)) {
-            throw refused("it is a join token; give it as join-token");
+            throw refused("it is a join token; set it as join-token instead");
         }
         if (Invitation.isMeant(lower)) {
-            throw refused("it is an invitation; give it with --join, or as invitation");
+            throw refused("it is an invitation; pass it to --join, or set it as invitation");
         }
         if (lower.startsWith(API_TOKEN_PREFIX)) {
             throw refused("it is a token for the admin API" + CURE);
@@ -101,8 +101,8 @@ public final class ClusterSecret {
         }
         // Valid check characters after a wrong prefix are no coincidence: one text in a million has them.
         if (body.isPresent() || resemblesPrefix(lower)) {
-            throw refused("typing error: copy it again as 'scrimp secret' printed it, " + PREFIX + " and " + BODY_CHARS
-                    + " characters");
+            throw refused("it contains a typing error; copy the exact output of 'scrimp secret', which is " + PREFIX
+                    + " and " + BODY_CHARS + " characters");
         }
         String own = Normalizer.normalize(stripped, Normalizer.Form.NFC);
         Optional<String> weakness = SecretStrength.weakness(own);
@@ -177,7 +177,7 @@ public final class ClusterSecret {
                     .generateSecret(spec)
                     .getEncoded();
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK has no PBKDF2WithHmacSHA256", e);
+            throw new IllegalStateException("this JDK does not support PBKDF2WithHmacSHA256", e);
         } finally {
             spec.clearPassword();
         }

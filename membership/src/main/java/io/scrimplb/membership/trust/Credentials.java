@@ -244,12 +244,12 @@ public final class Credentials {
 
     private static X509Certificate read(byte[] der) throws TrustException {
         if (der.length > GrantExtension.MAX_CERTIFICATE_BYTES) {
-            throw new TrustException(Reason.MALFORMED, "the certificate that it sent is too long");
+            throw new TrustException(Reason.MALFORMED, "the received certificate is too long");
         }
         try {
             return CertificateWriter.read(der);
         } catch (CertificateException e) {
-            throw new TrustException(Reason.MALFORMED, "the certificate that it sent cannot be read");
+            throw new TrustException(Reason.MALFORMED, "the received certificate cannot be read");
         }
     }
 
@@ -268,11 +268,11 @@ public final class Credentials {
      */
     public byte[] certify(VerifiedMember proof) {
         if (!canCertify()) {
-            throw new IllegalStateException("only a member with the cluster-secret can certify");
+            throw new IllegalStateException("only a member with the cluster-secret can issue certificates");
         }
         CertificateSigner signer = state.signers().get(proof.authority());
         if (signer == null || proof.grant().role().isEmpty()) {
-            throw new IllegalArgumentException("not a member with a join token of this cluster");
+            throw new IllegalArgumentException("the member did not join with a token from this cluster");
         }
         Grant grant = new Grant(proof.grant().role(), proof.grant().claims(), Optional.empty());
         var extension = new GrantExtension(
@@ -293,7 +293,7 @@ public final class Credentials {
         }
         VerifiedMember proof = verify(List.of(certificate));
         if (!proof.memberId().equals(memberId)) {
-            throw new TrustException(Reason.MALFORMED, "the certificate that it sent is for another member");
+            throw new TrustException(Reason.MALFORMED, "the received certificate is for another member");
         }
         var identity = new Identity(state.own().get(0).authority(), List.of(read(certificate)));
         state = new State(List.of(identity), List.of(), Map.of());

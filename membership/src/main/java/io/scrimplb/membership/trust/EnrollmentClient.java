@@ -81,7 +81,7 @@ public final class EnrollmentClient {
             throw e;
         }
         if (verifier.verify(socket.getSession()).grant().role().isPresent()) {
-            throw new TrustException(TrustException.Reason.MALFORMED, "it is no load balancer");
+            throw new TrustException(TrustException.Reason.MALFORMED, "it is not a load balancer");
         }
     }
 }

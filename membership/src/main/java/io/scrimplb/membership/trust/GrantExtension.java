@@ -90,10 +90,10 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
             return Optional.of("has more than " + MAX_CLAIMS + " domains");
         }
         if (claims.ports().size() > MAX_CLAIMS) {
-            return Optional.of("has more than " + MAX_CLAIMS + " ranges of ports");
+            return Optional.of("has more than " + MAX_CLAIMS + " port ranges");
         }
         if (claims.addresses().size() > MAX_CLAIMS) {
-            return Optional.of("has more than " + MAX_CLAIMS + " ranges of addresses");
+            return Optional.of("has more than " + MAX_CLAIMS + " address ranges");
         }
         for (String domain : claims.domains()) {
             if (domain.length() > MAX_DOMAIN_CHARS || !DOMAIN.matcher(domain).matches()) {
@@ -151,7 +151,7 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
         }
         Long until = fields.joinsUntil();
         if (fields.kind() == Kind.TOKEN ? !limited || until == null : until != null) {
-            throw malformed("has an expiry although it is not a token, or has none although it is");
+            throw malformed("must have an expiry time if and only if it is a token");
         }
         if (until != null && (until < 0 || until > MAX_SECOND)) {
             throw malformed("has a malformed expiry");
@@ -172,8 +172,8 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
         try {
             JsonNode json = MAPPER.readTree(text);
             if (json.path("v").isInt() && json.path("v").intValue() != VERSION) {
-                throw malformed("is of version " + json.path("v").intValue() + ", ours is " + VERSION
-                        + "; upgrade the older of the two members");
+                throw malformed("has version " + json.path("v").intValue() + ", but this member expects version "
+                        + VERSION + "; upgrade the older of the two members");
             }
             Fields fields = JsonBinding.STANDARD.fromTree(json, Fields.class);
             // The binding ignores unknown fields and nulls. They are found here, because they are not written back.
@@ -226,7 +226,7 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
                 return content;
             }
         }
-        throw malformed("is not in DER");
+        throw malformed("is not DER-encoded");
     }
 
     private static TrustException malformed(String what) {

@@ -54,7 +54,7 @@ final class Hkdf {
             mac.init(new SecretKeySpec(key, HMAC));
             return mac;
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK has no " + HMAC, e);
+            throw new IllegalStateException("this JDK does not support " + HMAC, e);
         }
     }
 }

@@ -69,7 +69,7 @@ public final class Invitation {
      */
     public static Invitation parse(String text) throws SecretException {
         if (!isMeant(text) || text.length() > MAX_CHARS) {
-            throw refused("it is not what 'scrimp invite' prints, which begins with " + PREFIX);
+            throw refused("it is not an invitation; invitations from 'scrimp invite' begin with " + PREFIX);
         }
         String dense = text.replaceAll("\\s+", "");
         ByteBuffer payload = ByteBuffer.wrap(
@@ -79,7 +79,7 @@ public final class Invitation {
                                 () -> refused(
                                         "a part of the invitation is missing or wrong; copy the whole line that 'scrimp invite' printed")));
         if (payload.get() != VERSION) {
-            throw refused("it is of another version of Scrimp LB; upgrade the older of the two machines");
+            throw refused("it was created by another version of Scrimp LB; upgrade the older of the two machines");
         }
         try {
             byte[] seed = CheckedBase64.take(payload, SEED_BYTES);
@@ -90,7 +90,7 @@ public final class Invitation {
                     .toList();
             return new Invitation(dense, seed, authority, addresses);
         } catch (GeneralSecurityException | IllegalArgumentException e) {
-            throw refused("it is not an invitation that 'scrimp invite' made");
+            throw refused("it is not a valid invitation from 'scrimp invite'");
         }
     }
 

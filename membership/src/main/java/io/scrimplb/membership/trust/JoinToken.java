@@ -59,7 +59,7 @@ public final class JoinToken {
     public static JoinToken create(ClusterSecret secret, Role role, Claims claims, Instant joinsUntil) {
         if (role != Role.BACKEND) {
             throw new IllegalArgumentException(
-                    "a token is for a backend; a load balancer may do anything in the cluster and needs cluster-secret");
+                    "join tokens are only for backends; a load balancer has full access to the cluster and needs cluster-secret");
         }
         long until = joinsUntil.getEpochSecond();
         if (until < 0 || until > GrantExtension.MAX_SECOND) {
@@ -71,7 +71,7 @@ public final class JoinToken {
             return of(
                     key, certify(secret, key.pair().getPublic(), new GrantExtension(GrantExtension.Kind.TOKEN, grant)));
         } catch (SecretException e) {
-            throw new IllegalStateException("cannot read a new token", e);
+            throw new IllegalStateException("cannot parse the generated token", e);
         }
     }
 
@@ -102,7 +102,7 @@ public final class JoinToken {
                         .issue(key, Optional.of(extension)));
         if (der.length > GrantExtension.MAX_CERTIFICATE_BYTES) {
             throw new IllegalArgumentException(
-                    "the token has too many long domains and addresses; *.example.com and 10.0.0.0/24 are shorter");
+                    "the token has too many long domains and addresses; use wildcards and networks such as *.example.com and 10.0.0.0/24");
         }
         return ByteBuffer.allocate(P256.POINT_BYTES + der.length)
                 .put(P256.point(authority.getPublic()))
@@ -136,33 +136,33 @@ public final class JoinToken {
         }
         String dense = text.replaceAll("\\s+", "");
         if (dense.isEmpty()) {
-            throw refused("it is empty; 'scrimp token create' on a load balancer prints one");
+            throw refused("it is empty; run 'scrimp token create' on a load balancer to get a token");
         }
         if (dense.toLowerCase(Locale.ROOT).startsWith(ClusterSecret.PREFIX)) {
-            throw refused("it is a cluster secret; give it as cluster-secret");
+            throw refused("it is a cluster secret; set it as cluster-secret instead");
         }
         if (dense.startsWith(ClusterSecret.API_TOKEN_PREFIX)) {
             throw refused("it is a token for the admin API; 'scrimp token create --role backend' prints a join token");
         }
         if (Invitation.isMeant(dense)) {
-            throw refused("it is an invitation; give it with --join, or as invitation");
+            throw refused("it is an invitation; pass it to --join, or set it as invitation");
         }
         if (!dense.startsWith(PREFIX)) {
-            throw refused("it does not begin with " + PREFIX + "; copy it as 'scrimp token create' printed it");
+            throw refused("it does not begin with " + PREFIX + "; copy the exact output of 'scrimp token create'");
         }
         byte[] payload = CheckedBase64.decode(dense.substring(PREFIX.length()))
                 .filter(bytes -> bytes.length > CERTIFICATE_AT)
                 .orElseThrow(() -> refused(
-                        "typing error, or a part is missing: copy it again as 'scrimp token create' printed it"));
+                        "it is incomplete or contains a typing error; copy the exact output of 'scrimp token create'"));
         if (payload[0] != VERSION) {
-            throw refused("it is of version " + payload[0] + ", this program reads version " + VERSION
+            throw refused("it has version " + payload[0] + ", but this program reads version " + VERSION
                     + "; upgrade the older of the two members");
         }
         try {
             return read(dense, ByteBuffer.wrap(payload, 1, payload.length - 1));
         } catch (GeneralSecurityException e) {
             // The checksum is correct, so this is not a typing error.
-            throw refused("it is not a token that 'scrimp token create' made");
+            throw refused("it is not a valid token from 'scrimp token create'");
         }
     }
 

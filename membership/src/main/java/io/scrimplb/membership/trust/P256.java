@@ -232,6 +232,6 @@ final class P256 {
     }
 
     private static IllegalStateException unavailable(GeneralSecurityException e) {
-        return new IllegalStateException("this JDK cannot do P-256 with SHA-256 (jdk.crypto.ec)", e);
+        return new IllegalStateException("this JDK does not support P-256 with SHA-256 (jdk.crypto.ec)", e);
     }
 }

@@ -103,7 +103,7 @@ final class TlsEngines {
             context.getServerSessionContext().setSessionTimeout(NO_TICKETS_SECONDS);
             return context;
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK cannot do TLS 1.3", e);
+            throw new IllegalStateException("this JDK does not support TLS 1.3", e);
         }
     }
 }

@@ -129,7 +129,7 @@ final class ApplicationJson {
             return null;
         }
         if (pieces.isEmpty() || pieces.size() > limit) {
-            throw new InvalidApplication(field + " is not a list of 1 to " + limit + " pieces of text");
+            throw new InvalidApplication(field + " is not a list of 1 to " + limit + " strings");
         }
         return String.join("", pieces);
     }

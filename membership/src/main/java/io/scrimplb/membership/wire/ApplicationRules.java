@@ -118,35 +118,35 @@ public final class ApplicationRules {
                 return Optional.of("server-name is not a lower-case host name");
             }
             if (mismatch(PEM, tls.ca())) {
-                return Optional.of("ca is not 1 to " + WireLimits.CA_CHARS + " characters of PEM");
+                return Optional.of("ca must be 1 to " + WireLimits.CA_CHARS + " characters of PEM");
             }
         }
         ApplicationOptions.Hsts hsts = options.hsts();
         if (hsts != null && (hsts.maxAgeSeconds() < 0 || hsts.maxAgeSeconds() > MAX_HSTS_SECONDS)) {
-            return Optional.of("max-age of hsts is not between 0 and " + MAX_HSTS_SECONDS + " seconds");
+            return Optional.of("the hsts max-age must be between 0 and " + MAX_HSTS_SECONDS + " seconds");
         }
         String settings = options.settings();
         if (settings != null && (mismatch(SETTINGS, settings) || !SettingsSize.fits(settings))) {
-            return Optional.of("its settings are not 1 to " + WireLimits.SETTINGS_CHARS + " characters of ASCII");
+            return Optional.of("its settings must be 1 to " + WireLimits.SETTINGS_CHARS + " ASCII characters");
         }
         if (options.compatibleWith().size() > WireLimits.COMPATIBLE_WITH
                 || options.compatibleWith().stream().anyMatch(range -> mismatch(VERSION, range))) {
-            return Optional.of("compatible-with is not up to " + WireLimits.COMPATIBLE_WITH
-                    + " texts of 1 to 64 printable characters");
+            return Optional.of("compatible-with must have at most " + WireLimits.COMPATIBLE_WITH
+                    + " entries of 1 to 64 printable characters");
         }
         ApplicationOptions.Content content = options.content();
         if (content != null
                 && (mismatch(NAME, content.id())
                         || content.substitutes().size() > ApplicationOptions.Content.MAX_SUBSTITUTES
                         || content.substitutes().stream().anyMatch(file -> file.length() > WireLimits.PATH_CHARS))) {
-            return Optional.of("index and fallback are not up to " + ApplicationOptions.Content.MAX_SUBSTITUTES
+            return Optional.of("index and fallback must have at most " + ApplicationOptions.Content.MAX_SUBSTITUTES
                     + " names of at most " + WireLimits.PATH_CHARS + " characters");
         }
         ApplicationOptions.Rewrites rewrites = content == null ? null : content.rewrites();
         if (rewrites != null
                 && (rewrites.replacements().size() > ApplicationOptions.Content.MAX_SUBSTITUTES
                         || rewrites.replacements().stream().anyMatch(each -> each.chars() > WireLimits.PATH_CHARS))) {
-            return Optional.of("its rewrites are not up to " + ApplicationOptions.Content.MAX_SUBSTITUTES
+            return Optional.of("its rewrites must be at most " + ApplicationOptions.Content.MAX_SUBSTITUTES
                     + " pairs of paths with at most " + WireLimits.PATH_CHARS + " characters");
         }
         return Optional.empty();
@@ -168,7 +168,7 @@ public final class ApplicationRules {
 
     private static Optional<String> brokenPaths(List<String> paths) {
         if (paths.isEmpty() || paths.size() > WireLimits.PATHS) {
-            return Optional.of("it has " + paths.size() + " paths, not between 1 and " + WireLimits.PATHS);
+            return Optional.of("it has " + paths.size() + " paths, but must have between 1 and " + WireLimits.PATHS);
         }
         for (String path : paths) {
             if (path.length() > WireLimits.PATH_CHARS || !PATH.matcher(path).matches()) {

@@ -67,7 +67,7 @@ public final class ClaimsJson {
                         && texts.addresses().size() <= WireLimits.CLAIMS,
                 "too many claims");
         for (String domain : texts.domains()) {
-            WireLimits.require(domain.equals(Claims.ANY_DOMAIN) || ApplicationRules.isDomain(domain), "not a domain");
+            WireLimits.require(domain.equals(Claims.ANY_DOMAIN) || ApplicationRules.isDomain(domain), "invalid domain");
         }
         return new Claims(
                 texts.domains(),
@@ -77,13 +77,13 @@ public final class ClaimsJson {
 
     private static PortRange portRange(String text) {
         Matcher matcher = RANGE.matcher(text);
-        WireLimits.require(matcher.matches(), "not a range of ports");
+        WireLimits.require(matcher.matches(), "invalid port range");
         int first = Integer.parseInt(matcher.group(1));
         return new PortRange(first, matcher.group(2) == null ? first : Integer.parseInt(matcher.group(2)));
     }
 
     static AddressRange addressRange(String text) {
-        return AddressRange.parse(text).orElseThrow(() -> new IllegalArgumentException("not a range of addresses"));
+        return AddressRange.parse(text).orElseThrow(() -> new IllegalArgumentException("invalid address range"));
     }
 
     /** Claims as text. An empty list means that there is no limit, so a missing list must not be read as an empty one. */

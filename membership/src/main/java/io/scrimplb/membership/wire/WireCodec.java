@@ -252,7 +252,7 @@ public final class WireCodec {
             WireLimits.require(WireLimits.TOPIC.matcher(topic).matches(), "topic is malformed");
             WireLimits.require(
                     whole.length() <= WireLimits.MESSAGE_CHARS,
-                    "content is not text of at most " + WireLimits.MESSAGE_CHARS + " characters");
+                    "content must be a string of at most " + WireLimits.MESSAGE_CHARS + " characters");
             return new WireMessage.PeerMessage(topic, whole);
         }
     }
@@ -267,7 +267,7 @@ public final class WireCodec {
         Problems {
             WireLimits.require(
                     problems.size() <= MemberProblems.MAX_PROBLEMS && targets.size() <= MemberProblems.MAX_TARGETS,
-                    "problems or targets is too long");
+                    "the list of problems or targets is too long");
         }
 
         static Problems of(MemberProblems report) {

@@ -90,12 +90,12 @@ class MisconfigurationTest extends ClusterTest {
                         "other-name",
                         null,
                         at(named),
-                        "the cluster there is called 'other'; set cluster-name to the same on both"),
+                        "the cluster there is called 'other'; set the same cluster-name on both members"),
                 backend(
                         "other-version",
                         null,
                         at(next),
-                        "it speaks another version of the cluster's protocol (" + NEXT + ", this one "
+                        "it uses another version of the cluster protocol (" + NEXT + ", while this member uses "
                                 + ProtocolVersions.OWN + "); update the older of the two"),
                 backend(
                         "closed-port",
@@ -106,14 +106,14 @@ class MisconfigurationTest extends ClusterTest {
                         "blocked-port",
                         null,
                         blockedPort(),
-                        "no answer; check the address, and the firewalls on the way"),
-                backend("silent", null, silent(), "no answer; check the address, and the firewalls on the way"),
+                        "no answer; check the address and any firewalls in between"),
+                backend("silent", null, silent(), "no answer; check the address and any firewalls in between"),
                 backend(
                         "not-a-member",
                         null,
                         webServer(),
-                        "something answers there that is no member of a cluster; check the address and the port"),
-                backend("unknown-name", null, new Seed("lb.invalid", 9999, null), "its name is unknown"),
+                        "the service at that address is not a cluster member; check the address and the port"),
+                backend("unknown-name", null, new Seed("lb.invalid", 9999, null), "the host name cannot be resolved"),
                 unreadable("unreadable"));
 
         for (Kept one : kept) {
@@ -158,10 +158,10 @@ class MisconfigurationTest extends ClusterTest {
         await().until(() -> !second.told().troubles.isEmpty());
         assertThat(second.told().troubles)
                 .containsExactly(
-                        "the cluster 'test' is not found at the seed 127.0.0.1:"
+                        "the cluster 'test' was not found at the seed 127.0.0.1:"
                                 + first.membership().view().self().address().getPort()
                                 + ": a member with another cluster-secret answers there; set the same cluster-secret on all"
-                                + " members, or run 'scrimp invite --role lb' on a load balancer, and here the command that it prints; this load balancer founds no second cluster beside it; still trying");
+                                + " members, or run 'scrimp invite --role lb' on a load balancer, then run the printed command on this machine; this load balancer will not start a second cluster; still trying");
         assertThat(log.lines("starting without the cluster 'test'")).hasSize(1);
 
         first.membership().close();

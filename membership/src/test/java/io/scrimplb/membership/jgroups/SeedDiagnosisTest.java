@@ -23,7 +23,7 @@ class SeedDiagnosisTest {
             mode = EnumSource.Mode.EXCLUDE,
             names = {"CONNECTION_REFUSED", "ITSELF", "OTHER_CLUSTER"})
     void aSeedThatMayLeadToAMemberIsNamed(Outcome outcome) {
-        assertThat(whyIsolated(outcome).orElseThrow()).contains("is not found at the seed lb.test:9999: ");
+        assertThat(whyIsolated(outcome).orElseThrow()).contains("was not found at the seed lb.test:9999: ");
     }
 
     @ParameterizedTest
@@ -40,7 +40,7 @@ class SeedDiagnosisTest {
         "OTHER_SECRET, another cluster-secret"
     })
     void theLineSaysWhatIsAtTheSeed(Outcome outcome, String words) {
-        assertThat(whyIsolated(outcome).orElseThrow()).contains(words).doesNotContain("founds no");
+        assertThat(whyIsolated(outcome).orElseThrow()).contains(words).doesNotContain("second cluster");
     }
 
     @Test

@@ -9,7 +9,7 @@ class StartChecksTest {
     void slowHostNameLookUpIsExplained() {
         assertThat(StartChecks.hostNameWarning(40)).isEmpty();
         assertThat(StartChecks.hostNameWarning(11_020))
-                .contains("looking up this machine's own host name took 11 s at the start: put the name into"
+                .contains("looking up this machine's own host name took 11 s during startup: add the name to"
                         + " /etc/hosts");
     }
 }

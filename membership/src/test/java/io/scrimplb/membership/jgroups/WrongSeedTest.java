@@ -34,17 +34,17 @@ class WrongSeedTest extends ClusterTest {
 
         assertThat(backend.told().troubles)
                 .satisfiesExactlyInAnyOrder(
-                        line -> assertThat(line).contains("seed lb.invalid:9999: its name is unknown"),
+                        line -> assertThat(line).contains("seed lb.invalid:9999: the host name cannot be resolved"),
                         line -> assertThat(line).contains("seed 127.0.0.1:" + free + ": connection refused"),
                         line -> assertThat(line)
-                                .contains("the cluster 'test' is not found at the seed 127.0.0.1:" + stranger.getPort()
+                                .contains("the cluster 'test' was not found at the seed 127.0.0.1:" + stranger.getPort()
                                         + ": the cluster there is called 'other'"),
-                        line -> assertThat(line).contains("that is this backend itself"))
+                        line -> assertThat(line).contains("belongs to this backend itself"))
                 .allSatisfy(line -> assertThat(line).doesNotContain("\n"));
         assertThat(log.lines("WARN SeedDiagnosis - the cluster 'test'")).hasSize(4);
         assertThat(log.lines("looking for a load balancer at lb.invalid:9999, 127.0.0.1:" + free))
                 .isNotEmpty();
-        assertThat(log.lines("no seed names one")).isEmpty();
+        assertThat(log.lines("the seed list is still empty")).isEmpty();
 
         Node lb = loadBalancer("lb");
         awaitMembers(2, lb, backend);
@@ -62,7 +62,8 @@ class WrongSeedTest extends ClusterTest {
         assertThat(backend.told().troubles)
                 .singleElement()
                 .asString()
-                .contains("not found at the seeds one.invalid:9999, two.invalid:9999: its name is unknown");
+                .contains(
+                        "not found at the seeds one.invalid:9999, two.invalid:9999: the host name cannot be resolved");
     }
 
     @Test

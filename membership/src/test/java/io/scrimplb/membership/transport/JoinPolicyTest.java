@@ -136,6 +136,6 @@ class JoinPolicyTest {
                 .isNull();
         JoinPolicy.Decision late = decide(backend, token(Role.BACKEND, NOW.minusSeconds(31)));
         assertThat(late.refusal()).isEqualTo(RefusalReason.TOKEN_EXPIRED);
-        assertThat(late.detail()).isEqualTo("since 2026-11-26T11:59:29Z by the clock there");
+        assertThat(late.detail()).isEqualTo("since 2026-11-26T11:59:29Z, according to the other member's clock");
     }
 }

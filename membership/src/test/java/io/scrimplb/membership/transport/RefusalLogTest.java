@@ -16,7 +16,7 @@ class RefusalLogTest {
         List<String> lines = lines(() -> {
             log.log();
             for (int i = 0; i < 1_000; i++) {
-                log.refused(stranger, "bytes that no member sends");
+                log.refused(stranger, "the peer does not use the cluster protocol");
             }
             log.refused(null, "too many at a time");
             log.log();
@@ -28,7 +28,7 @@ class RefusalLogTest {
         assertThat(lines)
                 .singleElement()
                 .asString()
-                .contains("refused 1001 connections", "203.0.113.7", "bytes that no member sends");
+                .contains("refused 1001 connections", "203.0.113.7", "the peer does not use the cluster protocol");
         assertThat(log.count()).isEqualTo(1_002);
     }
 

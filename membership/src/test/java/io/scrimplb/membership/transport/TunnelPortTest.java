@@ -13,6 +13,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.codec.FixedLengthFrameDecoder;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
@@ -78,6 +79,8 @@ final class TunnelPortTest {
                     @Override
                     protected void initChannel(Channel channel) {
                         backend.tunnels().orElseThrow().secure(channel);
+                        // The greeting is a UUID, and may arrive in several pieces.
+                        channel.pipeline().addLast(new FixedLengthFrameDecoder(36));
                         channel.pipeline().addLast(new SimpleChannelInboundHandler<ByteBuf>() {
                             @Override
                             protected void channelRead0(ChannelHandlerContext ctx, ByteBuf bytes) {
@@ -127,7 +130,7 @@ final class TunnelPortTest {
     @Test
     void aBackendOpensNoTunnelToTheHolderOfAToken() throws Exception {
         assertThat(dial(member(Role.BACKEND, Credentials.of(secret, null)), accepting(token())))
-                .isEqualTo("refused: it is no load balancer of this cluster");
+                .isEqualTo("refused: the peer is not a load balancer of this cluster");
     }
 
     @Test

@@ -167,7 +167,7 @@ class JoinTokenTest {
         for (byte[] payload : List.of(otherKey, otherAuthority, ofMember)) {
             assertThatThrownBy(() -> JoinToken.parse(JoinToken.encode(payload)))
                     .isInstanceOf(SecretException.class)
-                    .hasMessageContaining("not a token");
+                    .hasMessageContaining("not a valid token");
         }
     }
 

@@ -204,9 +204,9 @@ class WireCodecTest {
     }
 
     @Test
-    void aClosedDefinitionThatWasSavedWithoutTheFieldStaysClosed() {
+    void aClosedDefinitionThatWasSavedStaysClosed() {
         DecodedMessage decoded = decode(announcement("""
-                {"name":"admin","application-port":0,"protocol":"http","weight":0,"endpoint":{"name":"[closed]3"}}"""));
+                {"name":"admin","application-port":0,"protocol":"http","weight":0,"endpoint":{"name":"[closed]3","closed":true}}"""));
 
         Announcement expected =
                 new Announcement(1, null, List.of(Application.named("admin").closed(3)));

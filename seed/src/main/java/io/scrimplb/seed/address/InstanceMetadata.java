@@ -56,7 +56,7 @@ public final class InstanceMetadata {
                     .PUT(HttpRequest.BodyPublishers.noBody())
                     .build());
             if (token.status() != 200) {
-                throw new IOException("no token, status " + token.status());
+                throw new IOException("the token request returned status " + token.status());
             }
             BoundedHttpClient.Reply value =
                     http.send(HttpRequest.newBuilder(URI.create(endpoint + "/latest/meta-data/" + path))

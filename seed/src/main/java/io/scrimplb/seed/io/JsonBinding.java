@@ -220,7 +220,7 @@ public final class JsonBinding {
         } else if (value instanceof byte[] bytes) {
             return NODES.textNode(Base64.getEncoder().encodeToString(bytes));
         }
-        throw new IllegalStateException("no JSON form for " + value.getClass());
+        throw new IllegalStateException("no JSON mapping for " + value.getClass());
     }
 
     private Object read(JsonNode json, Type type) {
@@ -368,7 +368,7 @@ public final class JsonBinding {
             }
             throw JsonBindingException.invalid("is not a known value", null);
         }
-        throw new IllegalStateException("no JSON form for " + type);
+        throw new IllegalStateException("no JSON mapping for " + type);
     }
 
     private static @Nullable Class<?> permittedRecord(Class<?> type, String name) {

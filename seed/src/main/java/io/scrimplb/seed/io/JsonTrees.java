@@ -59,7 +59,7 @@ public final class JsonTrees {
         } catch (JsonProcessingException e) {
             throw e;
         } catch (IOException e) {
-            throw new IllegalStateException("a string cannot fail to be read", e);
+            throw new IllegalStateException("unexpected I/O error while reading from a string", e);
         }
     }
 
@@ -130,7 +130,7 @@ public final class JsonTrees {
         } catch (JsonProcessingException e) {
             throw e;
         } catch (IOException e) {
-            throw new IllegalStateException("a string cannot fail to be written", e);
+            throw new IllegalStateException("unexpected I/O error while writing to a string", e);
         }
         return text.toString();
     }
@@ -140,7 +140,7 @@ public final class JsonTrees {
         try {
             return writeValueAsString(tree);
         } catch (JsonProcessingException e) {
-            throw new IllegalArgumentException("not a tree of JSON", e);
+            throw new IllegalArgumentException("cannot serialize the JSON tree", e);
         }
     }
 
@@ -152,7 +152,7 @@ public final class JsonTrees {
         } catch (JsonProcessingException e) {
             throw e;
         } catch (IOException e) {
-            throw new IllegalStateException("an array cannot fail to be written", e);
+            throw new IllegalStateException("unexpected I/O error while writing to a byte array", e);
         }
         return bytes.toByteArray();
     }
@@ -181,7 +181,7 @@ public final class JsonTrees {
             case BOOLEAN -> to.writeBoolean(node.booleanValue());
             case NULL, MISSING -> to.writeNull();
             case BINARY -> to.writeBinary(node.binaryValue());
-            case POJO -> throw new IllegalArgumentException("not a tree of JSON: a Java object");
+            case POJO -> throw new IllegalArgumentException("the JSON tree contains a Java object");
         }
     }
 

@@ -136,6 +136,6 @@ final class HttpSeedProvider implements SeedProvider, SeedStore {
             case 405, 501 -> ": the server does not support " + method + "; set provider-config.writable to false";
             default -> "";
         };
-        return new SeedException(method + " " + location() + " was answered with " + reply.status() + advice);
+        return new SeedException(method + " " + location() + " returned status " + reply.status() + advice);
     }
 }

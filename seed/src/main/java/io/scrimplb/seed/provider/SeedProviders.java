@@ -52,7 +52,7 @@ public final class SeedProviders {
             case "http" -> HttpSeedProvider.create(config);
             case "manual" -> ManualSeedProvider.create(config);
             case "s3" -> S3SeedProvider.create(config);
-            default -> throw new IllegalStateException("the provider " + type + " has keys but no class");
+            default -> throw new IllegalStateException("the provider " + type + " has no implementation");
         };
     }
 }

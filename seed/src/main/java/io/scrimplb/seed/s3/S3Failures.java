@@ -22,7 +22,7 @@ final class S3Failures {
     static SeedException of(String what, S3Location where, String credentialsFrom, BoundedHttpClient.Reply reply) {
         String code = code(reply);
         String advice = advice(code, where, credentialsFrom, reply);
-        return new SeedException(what + " " + where + " was answered with " + reply.status()
+        return new SeedException(what + " " + where + " returned status " + reply.status()
                 + (code.isEmpty() ? "" : " " + code) + (advice.isEmpty() ? "" : ": " + advice));
     }
 
@@ -48,7 +48,8 @@ final class S3Failures {
                     case 5 -> "the store has a problem; the request will be retried";
                     default ->
                         reply.status() == 403
-                                ? "check the credentials from " + credentialsFrom + " and their rights on the bucket"
+                                ? "check the credentials from " + credentialsFrom
+                                        + " and their permissions on the bucket"
                                 : "check provider-config.bucket, key and endpoint";
                 };
         };

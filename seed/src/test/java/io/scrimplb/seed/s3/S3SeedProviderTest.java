@@ -132,10 +132,10 @@ final class S3SeedProviderTest {
         AwsCredentials wrong = AwsCredentials.lasting(S3Server.ACCESS, "WRONG", Optional.empty(), "the environment");
         assertThatThrownBy(() -> at(server.url(), "seeds-bucket", "k", wrong).seeds())
                 .isInstanceOf(SeedException.class)
-                .hasMessage("reading s3://seeds-bucket/k was answered with 403 SignatureDoesNotMatch:"
+                .hasMessage("reading s3://seeds-bucket/k returned status 403 SignatureDoesNotMatch:"
                         + " the secret key from the environment is wrong");
         assertThatThrownBy(() -> at(server.url(), "seeds-bucket", "k", wrong).write(ONE, new SeedVersion.Absent()))
-                .hasMessageContaining("writing s3://seeds-bucket/k was answered with 403 SignatureDoesNotMatch");
+                .hasMessageContaining("writing s3://seeds-bucket/k returned status 403 SignatureDoesNotMatch");
     }
 
     @Test

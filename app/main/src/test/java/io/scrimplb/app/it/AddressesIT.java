@@ -104,7 +104,7 @@ class AddressesIT {
 
         loseAddress("lb1", fabric.address(1));
 
-        lb.awaitLog("lost the address " + fabric.address(1) + ", where the cluster's port listens");
+        lb.awaitLog("lost the address " + fabric.address(1) + ", to which the cluster port is bound");
     }
 
     @Test
@@ -123,7 +123,7 @@ class AddressesIT {
                 "--app",
                 "shop=8081,shop.test," + domains + "@" + LISTEN);
 
-        assertThat(backend.awaitLog("big packets to " + fabric.address(1) + " get lost"))
+        assertThat(backend.awaitLog("large packets to " + fabric.address(1) + " are being dropped"))
                 .contains("lower the MTU of eth0 (1500) to 1280");
         fabric.output("host1", "ip", "link", "set", "eth0", "mtu", "1280");
 

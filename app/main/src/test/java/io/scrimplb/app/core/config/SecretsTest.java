@@ -163,10 +163,10 @@ class SecretsTest {
                         .with("SCRIMP_CLUSTER_SECRET", TOKEN.reveal())
                         .problems())
                 .containsExactly(
-                        "environment SCRIMP_CLUSTER_SECRET cluster-secret: it is a join token; give it as join-token");
+                        "environment SCRIMP_CLUSTER_SECRET cluster-secret: it is a join token; set it as join-token instead");
         assertThat(backend().with("SCRIMP_JOIN_TOKEN", SECRET.reveal()).problems())
                 .containsExactly(
-                        "environment SCRIMP_JOIN_TOKEN join-token: it is a cluster secret; give it as cluster-secret");
+                        "environment SCRIMP_JOIN_TOKEN join-token: it is a cluster secret; set it as cluster-secret instead");
     }
 
     @Test

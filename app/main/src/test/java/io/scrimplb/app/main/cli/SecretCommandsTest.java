@@ -218,8 +218,7 @@ class SecretCommandsTest {
 
         assertThat(run("token", "create", "--ports", ports.toString())).isEqualTo(2);
         assertThat(err.toString().lines())
-                .containsExactly(
-                        "scrimp: the token has more than 64 ranges of ports", "try 'scrimp token create --help'");
+                .containsExactly("scrimp: the token has more than 64 port ranges", "try 'scrimp token create --help'");
     }
 
     @Test

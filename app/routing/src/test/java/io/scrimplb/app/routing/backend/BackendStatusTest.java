@@ -49,7 +49,7 @@ class BackendStatusTest {
     @Test
     void theReasonWhyNoLoadBalancerIsFoundIsAProblemUntilOneIs() {
         BackendStatus status = new BackendStatus(() -> Announcement.NONE, true, Claims.UNLIMITED);
-        status.notFound("the cluster 'scrimp' is not found at the seed 203.0.113.7:9999");
+        status.notFound("the cluster 'scrimp' was not found at the seed 203.0.113.7:9999");
         status.problemFound("application blog is left out");
 
         status.viewChanged(new ClusterView(SELF, List.of(SELF, member("other", Role.BACKEND)), Set.of()));
