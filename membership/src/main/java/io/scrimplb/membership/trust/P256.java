@@ -28,7 +28,7 @@ import javax.crypto.KeyAgreement;
  * Keys of the curve P-256 (SP 800-186, 3.2.1.3) and ECDSA signatures with SHA-256. The JDK does all cryptography.
  * Stateless.
  */
-final class P256 {
+public final class P256 {
     /** Bytes of a scalar and of a coordinate. */
     static final int SCALAR_BYTES = 32;
     /** Bytes of both coordinates of a point. */
@@ -49,7 +49,7 @@ final class P256 {
     private P256() {}
 
     /** A new random key. */
-    static KeyPair generate() {
+    public static KeyPair generate() {
         try {
             KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
             generator.initialize(new ECGenParameterSpec(CURVE));
@@ -66,7 +66,7 @@ final class P256 {
      */
     static KeyPair derive(byte[] seed) {
         if (seed.length != SCALAR_SEED_BYTES) {
-            throw new IllegalArgumentException(seed.length + " bytes of seed");
+            throw new IllegalArgumentException("invalid seed length " + seed.length);
         }
         BigInteger scalar =
                 new BigInteger(1, seed).mod(order().subtract(BigInteger.ONE)).add(BigInteger.ONE);
@@ -112,7 +112,7 @@ final class P256 {
     }
 
     /** An ECDSA-Sig-Value (RFC 3279, 2.2.3) in DER. */
-    static byte[] sign(PrivateKey key, byte[] message) {
+    public static byte[] sign(PrivateKey key, byte[] message) {
         try {
             Signature signer = Signature.getInstance(ECDSA);
             signer.initSign(key);

@@ -1,7 +1,7 @@
 package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
-import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.membership.trust.P256;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.MalformedURLException;
@@ -240,7 +240,7 @@ final class AcmeOrder {
         boolean finalized =
                 kept.isPresent() && isUsable(order.getStatus(), true) && !isUsable(order.getStatus(), false);
         if (finalized || order.waitUntilReady(SIGNING) == Status.READY) {
-            KeyPair pair = kept.orElseGet(JdkCrypto::generate);
+            KeyPair pair = kept.orElseGet(P256::generate);
             if (!finalized) {
                 keys.put(host, url, pair);
                 AcmeClient.finalizeOrder(login, order, AcmeClient.signingRequest(host, pair));

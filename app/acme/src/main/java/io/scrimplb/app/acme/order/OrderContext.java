@@ -1,7 +1,7 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.trust.P256;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Instant;
@@ -67,7 +67,7 @@ final class OrderContext {
             if (known.isPresent()) {
                 return known.get();
             }
-            AcmeAccount created = authority.createAccount(JdkCrypto.generate(), now());
+            AcmeAccount created = authority.createAccount(P256.generate(), now());
             return workers.call(() -> {
                 if (state.add(created)) {
                     sharing.send(created);

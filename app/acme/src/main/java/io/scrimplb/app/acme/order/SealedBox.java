@@ -1,6 +1,7 @@
 package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.membership.trust.P256;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -30,7 +31,7 @@ final class SealedBox {
     private static final int IV_BYTES = 12;
     private static final String SUITE = "scrimp-acme-1";
 
-    private final KeyPair pair = JdkCrypto.generate();
+    private final KeyPair pair = P256.generate();
 
     /** The public key of this reader: base64 of its SubjectPublicKeyInfo. */
     String publicKey() {
@@ -54,7 +55,7 @@ final class SealedBox {
     /** @param context says what the text is, such as the host of a certificate; {@link #open} needs the same one */
     static String seal(PublicKey reader, String context, String text) {
         try {
-            KeyPair fresh = JdkCrypto.generate();
+            KeyPair fresh = P256.generate();
             byte[] from = fresh.getPublic().getEncoded();
             // The key is used for this message only, so the initialisation vector may always be the same.
             Cipher cipher = cipher(Cipher.ENCRYPT_MODE, fresh, reader, from, reader.getEncoded(), context);

@@ -2,11 +2,11 @@ package io.scrimplb.app.acme.order;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.P256;
 import java.net.InetSocketAddress;
 import java.security.PublicKey;
 import java.time.Duration;
@@ -172,6 +172,6 @@ class AcmeMembersTest {
     }
 
     private static final class EcKeysOnce {
-        static final PublicKey PUBLIC = JdkCrypto.generate().getPublic();
+        static final PublicKey PUBLIC = P256.generate().getPublic();
     }
 }

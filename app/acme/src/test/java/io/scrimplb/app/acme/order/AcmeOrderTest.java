@@ -2,7 +2,7 @@ package io.scrimplb.app.acme.order;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.membership.trust.P256;
 import java.security.KeyPair;
 import org.junit.jupiter.api.Test;
 import org.shredzone.acme4j.Status;
@@ -23,7 +23,7 @@ class AcmeOrderTest {
     @Test
     void aKeyBelongsToOneOrder() {
         AcmeOrder.PendingKeys keys = new AcmeOrder.PendingKeys();
-        KeyPair pair = JdkCrypto.generate();
+        KeyPair pair = P256.generate();
         keys.put("shop.example.com", "https://authority.example/1", pair);
 
         assertThat(keys.get("shop.example.com", "https://authority.example/1")).contains(pair);

@@ -3,8 +3,8 @@ package io.scrimplb.app.acme.order;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.membership.trust.P256;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -50,7 +50,7 @@ class AcmeStateTest {
         AcmeState state = state(directory);
         state.wanted(new WantedCertificates(new TreeSet<>(Set.of("a.example.com", "b.example.com")), new TreeMap<>()));
         for (String host : List.of("a.example.com", "b.example.com", "c.example.com")) {
-            state.pendingKeys().put(host, "https://authority.example/1", JdkCrypto.generate());
+            state.pendingKeys().put(host, "https://authority.example/1", P256.generate());
         }
 
         state.add(authority.issue("a.example.com", NOW, NOW.plusSeconds(60)));
@@ -121,6 +121,6 @@ class AcmeStateTest {
     }
 
     private static AcmeAccount account() throws Exception {
-        return new AcmeAccount(URI.create("https://authority.example/acct/7").toURL(), JdkCrypto.generate(), NOW);
+        return new AcmeAccount(URI.create("https://authority.example/acct/7").toURL(), P256.generate(), NOW);
     }
 }

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.peers.SimulatedFleet;
 import io.scrimplb.app.core.peers.SimulatedFleet.Host;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.peers.TableSimulation;
 import io.scrimplb.app.core.process.ClockSteps;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.membership.trust.P256;
 import java.net.InetAddress;
 import java.net.URI;
 import java.time.Duration;
@@ -110,7 +110,7 @@ class CertificateSharingTest {
         for (int i = 0; i < 20; i++) {
             old.state.add(certificate("h" + i + ".example.com", 60));
         }
-        old.state.add(new AcmeAccount(URI.create("https://authority.example/1").toURL(), JdkCrypto.generate(), START));
+        old.state.add(new AcmeAccount(URI.create("https://authority.example/1").toURL(), P256.generate(), START));
         old.state.ledger().failed("h1.example.com", OrderFailure.authority("no"), now(), 0);
         pass(Duration.ofSeconds(1));
 
@@ -144,7 +144,7 @@ class CertificateSharingTest {
         LoadBalancer a = start();
         LoadBalancer b = start();
         AcmeAccount dead =
-                new AcmeAccount(URI.create("https://authority.example/1").toURL(), JdkCrypto.generate(), START);
+                new AcmeAccount(URI.create("https://authority.example/1").toURL(), P256.generate(), START);
         a.state.add(dead);
         pass(Duration.ofSeconds(1));
         assertThat(b.state.account()).isPresent();
@@ -152,7 +152,7 @@ class CertificateSharingTest {
         a.state.loseAccount(dead);
         a.sharing.sendLostAccounts();
         AcmeAccount created = new AcmeAccount(
-                URI.create("https://authority.example/2").toURL(), JdkCrypto.generate(), START.plusSeconds(60));
+                URI.create("https://authority.example/2").toURL(), P256.generate(), START.plusSeconds(60));
         a.state.add(created);
         a.sharing.send(created);
         LoadBalancer late = start();

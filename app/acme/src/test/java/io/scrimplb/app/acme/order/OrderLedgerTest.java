@@ -3,7 +3,7 @@ package io.scrimplb.app.acme.order;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.membership.trust.P256;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -119,7 +119,7 @@ class OrderLedgerTest {
         List<AcmeAccount> accounts = new ArrayList<>();
         for (int i = 0; i < OrderLedger.AllHosts.MAX_LOST_ACCOUNTS + 1; i++) {
             AcmeAccount account =
-                    new AcmeAccount(URI.create("https://authority.example/" + i).toURL(), JdkCrypto.generate(), START);
+                    new AcmeAccount(URI.create("https://authority.example/" + i).toURL(), P256.generate(), START);
             accounts.add(account);
             ledger.lost(account);
         }

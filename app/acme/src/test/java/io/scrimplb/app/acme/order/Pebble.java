@@ -4,8 +4,8 @@ import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.certificates.Pem;
+import io.scrimplb.membership.trust.P256;
 import io.scrimplb.testing.Prerequisite;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
@@ -88,7 +88,7 @@ public final class Pebble implements AutoCloseable {
         int management = RefusingAddress.portForLater();
         int dns = RefusingAddress.portForLater();
         int dnsManagement = RefusingAddress.portForLater();
-        KeyPair pair = JdkCrypto.generate();
+        KeyPair pair = P256.generate();
         Instant now = Instant.now();
         X509Certificate own = new SampleAuthority()
                 .selfSigned(

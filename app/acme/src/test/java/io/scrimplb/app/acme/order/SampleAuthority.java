@@ -2,6 +2,7 @@ package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.membership.trust.DerWriter;
+import io.scrimplb.membership.trust.P256;
 import java.io.ByteArrayInputStream;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -23,10 +24,10 @@ final class SampleAuthority {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuMMddHHmmss'Z'").withZone(ZoneOffset.UTC);
 
-    private final KeyPair pair = JdkCrypto.generate();
+    private final KeyPair pair = P256.generate();
 
     IssuedCertificate issue(String host, Instant from, Instant until) {
-        KeyPair own = JdkCrypto.generate();
+        KeyPair own = P256.generate();
         try {
             return IssuedCertificate.checked(host, List.of(certificate(host, own, from, until)), own.getPrivate());
         } catch (GeneralSecurityException e) {

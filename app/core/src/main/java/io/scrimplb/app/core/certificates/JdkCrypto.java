@@ -1,24 +1,20 @@
 package io.scrimplb.app.core.certificates;
 
 import io.scrimplb.membership.trust.DerWriter;
+import io.scrimplb.membership.trust.P256;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
-import java.security.KeyPair;
-import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.security.MessageDigest;
 import java.security.PrivateKey;
-import java.security.Signature;
 import java.security.cert.Certificate;
-import java.security.spec.ECGenParameterSpec;
 import java.util.Collection;
 import java.util.HexFormat;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * Keys of the curve P-256, signatures with them (ECDSA), and SHA-256, as the JDK has them. Every authority supports
- * these. Stateless.
+ * Certificate signatures, SHA-256 and client TLS contexts, implemented with the providers of the JDK.
  */
 public final class JdkCrypto {
     /** ecdsa-with-SHA256 (RFC 5758, 3.2); no parameters. */
@@ -26,36 +22,15 @@ public final class JdkCrypto {
 
     private JdkCrypto() {}
 
-    public static KeyPair generate() {
-        try {
-            KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
-            generator.initialize(new ECGenParameterSpec("secp256r1"));
-            return generator.generateKeyPair();
-        } catch (GeneralSecurityException e) {
-            throw unavailable(e);
-        }
-    }
-
     /**
      * Signs a certificate or a signing request: the content, the algorithm and the signature, as one SEQUENCE in DER
      * (RFC 5280, 4.1).
      */
     public static byte[] signed(PrivateKey key, byte[] content) {
-        byte[] signature = sign(key, content);
+        byte[] signature = P256.sign(key, content);
         return DerWriter.bytesOf(writer -> writer.sequence(whole -> whole.encoded(content)
                 .sequence(algorithm -> algorithm.oid(ECDSA_SHA256))
                 .bitString(signature)));
-    }
-
-    private static byte[] sign(PrivateKey key, byte[] message) {
-        try {
-            Signature signer = Signature.getInstance("SHA256withECDSA");
-            signer.initSign(key);
-            signer.update(message);
-            return signer.sign();
-        } catch (GeneralSecurityException e) {
-            throw unavailable(e);
-        }
     }
 
     /** SHA-256 of the joined parts. */
@@ -67,7 +42,7 @@ public final class JdkCrypto {
             }
             return digest.digest();
         } catch (GeneralSecurityException e) {
-            throw unavailable(e);
+            throw new IllegalStateException("this JDK does not support SHA-256", e);
         }
     }
 
@@ -89,9 +64,5 @@ public final class JdkCrypto {
     /** In lower case. */
     public static String hex(byte[] bytes) {
         return HexFormat.of().formatHex(bytes);
-    }
-
-    private static IllegalStateException unavailable(GeneralSecurityException e) {
-        return new IllegalStateException("this JDK cannot do P-256 with SHA-256 (jdk.crypto.ec)", e);
     }
 }

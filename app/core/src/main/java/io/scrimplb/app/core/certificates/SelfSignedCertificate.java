@@ -1,6 +1,7 @@
 package io.scrimplb.app.core.certificates;
 
 import io.scrimplb.membership.trust.DerWriter;
+import io.scrimplb.membership.trust.P256;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import java.io.ByteArrayInputStream;
 import java.math.BigInteger;
@@ -47,7 +48,7 @@ public final class SelfSignedCertificate {
             Instant from,
             Instant until,
             Consumer<DerWriter> moreExtensions) {
-        KeyPair pair = JdkCrypto.generate();
+        KeyPair pair = P256.generate();
         byte[] subject = DerWriter.bytesOf(writer -> writer.sequence(parts ->
                 parts.set(part -> part.sequence(one -> one.oid(COMMON_NAME).utf8(commonName)))));
         byte[] extensions = DerWriter.bytesOf(writer -> {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.membership.trust.DerWriter;
+import io.scrimplb.membership.trust.P256;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -47,7 +48,7 @@ class PrivateKeysTest {
                             CertificateChains.read(sample(certificate)).get(0).getPublicKey()))
                     .isTrue();
         }
-        assertThat(PrivateKeys.belongTogether(read, JdkCrypto.generate().getPublic()))
+        assertThat(PrivateKeys.belongTogether(read, P256.generate().getPublic()))
                 .isFalse();
     }
 

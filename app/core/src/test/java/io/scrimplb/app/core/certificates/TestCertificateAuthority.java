@@ -1,6 +1,7 @@
 package io.scrimplb.app.core.certificates;
 
 import io.scrimplb.membership.trust.DerWriter;
+import io.scrimplb.membership.trust.P256;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -61,14 +62,14 @@ public final class TestCertificateAuthority {
     }
 
     public static TestCertificateAuthority root(String name) {
-        KeyPair pair = JdkCrypto.generate();
+        KeyPair pair = P256.generate();
         return new TestCertificateAuthority(
                 name, pair, signed(name, pair, name, pair, true, List.of(), Duration.ofDays(10)));
     }
 
     /** An authority below this one. */
     public TestCertificateAuthority intermediate(String below) {
-        KeyPair own = JdkCrypto.generate();
+        KeyPair own = P256.generate();
         return new TestCertificateAuthority(
                 below, own, signed(name, pair, below, own, true, List.of(), Duration.ofDays(10)));
     }
@@ -83,7 +84,7 @@ public final class TestCertificateAuthority {
 
     /** @param left time until it expires; it is valid since a hundred days ago */
     public Issued issueFor(Duration left, String... hosts) {
-        KeyPair own = JdkCrypto.generate();
+        KeyPair own = P256.generate();
         X509Certificate leaf = signed(name, pair, hosts[0], own, false, List.of(hosts), left);
         List<X509Certificate> chain = new ArrayList<>(List.of(leaf));
         if (!certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal())) {
@@ -94,7 +95,7 @@ public final class TestCertificateAuthority {
 
     /** A self-signed certificate without a host. */
     static Issued nameless(Duration left) {
-        KeyPair own = JdkCrypto.generate();
+        KeyPair own = P256.generate();
         return new Issued(List.of(signed("nameless", own, "nameless", own, false, List.of(), left)), own);
     }
 
