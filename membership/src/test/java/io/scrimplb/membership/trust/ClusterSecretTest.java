@@ -214,7 +214,7 @@ class ClusterSecretTest {
         assertThatThrownBy(() -> ClusterSecret.parse(text, true))
                 .as(text)
                 .isInstanceOf(SecretException.class)
-                .hasMessageStartingWith("cluster-secret: typing error")
+                .hasMessageStartingWith("cluster-secret: it contains a typing error")
                 .hasMessageNotContaining(text);
     }
 

@@ -184,6 +184,6 @@ class JoinTokenTest {
     private static void assertTypingError(String text) {
         assertThatThrownBy(() -> JoinToken.parse(text))
                 .isInstanceOf(SecretException.class)
-                .hasMessageStartingWith("join-token: typing error");
+                .hasMessageStartingWith("join-token: it is incomplete or contains a typing error");
     }
 }

@@ -147,14 +147,14 @@ class SecretsTest {
         assertThat(LOADING.nothing().with("SCRIMP_CLUSTER_SECRET", slip).problems())
                 .singleElement()
                 .asString()
-                .startsWith("environment SCRIMP_CLUSTER_SECRET cluster-secret: typing error")
+                .startsWith("environment SCRIMP_CLUSTER_SECRET cluster-secret: it contains a typing error")
                 .doesNotContain(slip);
         assertThat(backend()
                         .with("SCRIMP_JOIN_TOKEN", TOKEN.reveal().replaceFirst(".$", "_"))
                         .problems())
                 .singleElement()
                 .asString()
-                .startsWith("environment SCRIMP_JOIN_TOKEN join-token: typing error");
+                .startsWith("environment SCRIMP_JOIN_TOKEN join-token: it is incomplete or contains a typing error");
     }
 
     @Test
