@@ -99,7 +99,8 @@ class InsiderAttackTest extends AttackTest {
                 .channel()
                 .getProtocolStack()
                 .getTransport()
-                .getMessageStats();
+                .getMessageStats()
+                .enable(true);
         LongSupplier received =
                 message.getDest() == null ? statistics::getNumMcastsReceived : statistics::getNumUcastsReceived;
         long before = received.getAsLong();

@@ -304,7 +304,9 @@ class SecretCommandsTest {
         Path file = write("b.json", "{\"lb\": false, \"provider\": \"dummy\", \"join-token\": \"scrimp-token-AAAA\"}");
 
         assertThat(run("validate", "-c", file.toString())).isEqualTo(3);
-        assertThat(err.toString()).contains("join-token: it is incomplete or contains a typing error").doesNotContain("AAAA");
+        assertThat(err.toString())
+                .contains("join-token: it is incomplete or contains a typing error")
+                .doesNotContain("AAAA");
     }
 
     @Test
