@@ -138,7 +138,7 @@ public final class JGroupsMembership implements Membership {
      * <p>A backend only binds its port here. It joins in the background, however long that takes, and never founds a
      * cluster.
      *
-     * <p>The first call in a process replaces JGroups' message factories for the whole process.
+     * <p>The first call in a process replaces JGroups' message factories and log for the whole process.
      *
      * @param credentials prove the identity of this member; null for a cluster without a secret
      * @param seeds where to look for other members. Read on a thread of the membership, which does not close it

@@ -12,6 +12,7 @@ import org.jgroups.Message;
 import org.jgroups.MessageFactory;
 import org.jgroups.ObjectMessage;
 import org.jgroups.conf.ClassConfigurator;
+import org.jgroups.logging.LogFactory;
 import org.jgroups.util.ByteArrayDataInputStream;
 import org.jgroups.util.Digest;
 import org.jgroups.util.MutableDigest;
@@ -45,6 +46,7 @@ public final class SafeMessages extends MessageFactory {
         System.setProperty(FILTER_PROPERTY, NOTHING);
         System.setProperty(Global.MAGIC_NUMBER_FILE, MAGIC_NUMBERS);
         System.setProperty(Global.PROTOCOL_ID_FILE, PROTOCOL_IDS);
+        LogFactory.setCustomLogFactory(JGroupsLog.factory());
         synchronized (SafeMessages.class) {
             creators[Message.BYTES_MSG] = BoundedBytes::new;
             creators[Message.EMPTY_MSG] = Empty::new;

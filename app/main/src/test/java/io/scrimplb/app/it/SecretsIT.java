@@ -20,7 +20,6 @@ class SecretsIT {
             // The warm-up logs, too.
             Rig.WARM_UP,
             "-Dorg.slf4j.simpleLogger.defaultLogLevel=trace",
-            "-Dorg.slf4j.simpleLogger.log.org.jgroups=trace",
             "-Dorg.slf4j.simpleLogger.log.io.netty.util.internal.PlatformDependent0=info");
 
     @RegisterExtension
