@@ -20,7 +20,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import org.jgroups.Address;
 import org.jgroups.BytesMessage;
 import org.jgroups.EmptyMessage;
@@ -93,28 +92,14 @@ class InsiderAttackTest extends AttackTest {
         mouth.down(message);
     }
 
-    /** Repeats a message until the receiver has read it. Most messages of an unpaced flood would be dropped by the sender. */
-    private void deliver(Message message, Node receiver) {
-        var statistics = receiver.membership()
+    /** Bypasses the transport too, because its own limits would drop most of a flood before it reaches the receiver's protocols. */
+    private void deliver(Node receiver, Message message) {
+        receiver.membership()
                 .channel()
                 .getProtocolStack()
                 .getTransport()
-                .getMessageStats()
-                .enable(true);
-        LongSupplier received =
-                message.getDest() == null ? statistics::getNumMcastsReceived : statistics::getNumUcastsReceived;
-        long before = received.getAsLong();
-        await().atMost(LIMIT)
-                .pollInSameThread()
-                .pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(2))
-                .until(() -> {
-                    if (received.getAsLong() > before) {
-                        return true;
-                    }
-                    say(message);
-                    return false;
-                });
+                .getUpProtocol()
+                .up(message.setSrc(of(hostile)));
     }
 
     /** Checks the stored bytes. Messages that are just being processed disappear soon. */
@@ -149,24 +134,29 @@ class InsiderAttackTest extends AttackTest {
     void messagesWaitingForEarlierOnesAreBounded() throws Exception {
         long before = LiveHeap.bytes();
         // The second message never arrives. 1,500 messages of 60 kB wait for it, which is 90 MB for each receiver.
-        say(new EmptyMessage(of(lb1)).putHeader(UNICAST, UnicastHeader3.createDataHeader(1, (short) 77, true)));
+        deliver(
+                lb1,
+                new EmptyMessage(of(lb1)).putHeader(UNICAST, UnicastHeader3.createDataHeader(1, (short) 77, true)));
         for (int i = 0; i < 1_500; i++) {
-            say(new BytesMessage(of(lb1), new byte[60_000])
-                    .putHeader(UNICAST, UnicastHeader3.createDataHeader(i + 20, (short) 77, false)));
             deliver(
-                    new BytesMessage(null, new byte[60_000])
-                            .setFlag(Message.TransientFlag.DONT_LOOPBACK)
-                            .putHeader(NAKACK, NakAckHeader2.createMessageHeader(i + 20)),
-                    lb1);
+                    lb1,
+                    new BytesMessage(of(lb1), new byte[60_000])
+                            .putHeader(UNICAST, UnicastHeader3.createDataHeader(i + 20, (short) 77, false)));
+            for (Node receiver : List.of(lb1, lb2, web1, web2)) {
+                deliver(
+                        receiver,
+                        new BytesMessage(null, new byte[60_000])
+                                .putHeader(NAKACK, NakAckHeader2.createMessageHeader(i + 20)));
+            }
         }
         say(new EmptyMessage(of(lb1))
                 .putHeader(UNICAST, UnicastHeader3.createDataHeader(Long.MAX_VALUE, (short) 77, false)));
         for (int i = 0; i < 1_000; i++) {
             // For a connection that never started.
             deliver(
+                    lb2,
                     new BytesMessage(of(lb2), new byte[60_000])
-                            .putHeader(UNICAST, UnicastHeader3.createDataHeader(i + 20, (short) 99, false)),
-                    lb2);
+                            .putHeader(UNICAST, UnicastHeader3.createDataHeader(i + 20, (short) 99, false)));
         }
         clusterCarriesOn("messages that wait");
 
