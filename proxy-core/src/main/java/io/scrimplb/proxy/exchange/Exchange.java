@@ -957,7 +957,6 @@ public final class Exchange {
 
     /** Provides connections to endpoints for one protocol. One for each event loop, and used only on that loop. */
     public interface Connector {
-
         /**
          * Takes an existing connection.
          *
