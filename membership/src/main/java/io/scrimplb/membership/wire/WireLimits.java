@@ -60,7 +60,7 @@ public final class WireLimits {
     /** Lines of a report to a backend. */
     public static final int REPORT_LINES = 20;
     /** Longest line of a report, characters. */
-    public static final int REPORT_CHARS = 300;
+    public static final int REPORT_CHARS = 500;
     /** Problems that are reported for one message. Further ones are only counted. */
     public static final int PROBLEMS = 10;
 

@@ -177,7 +177,9 @@ class FilesIT {
 
         site.embeddedBackend("thief", portOf(balancer.admin(), "web"), "thief.test", port);
         balancer.process()
-                .awaitLog(line -> line.contains("thief") && line.contains("where this load balancer"), "the refusal");
+                .awaitLog(
+                        line -> line.contains("thief") && line.contains("one of its directories or sockets"),
+                        "the refusal");
 
         ResidentMemory memory =
                 rig.closing(new ResidentMemory(balancer.process().pid()));

@@ -87,8 +87,9 @@ class TreeNetworkIT {
         Figures.tell("a service's file at the leaf to its first answer at the root", announced);
         assertThat(announced).isLessThan(Waiting.BEFORE_A_REPETITION);
 
-        assertThat(leaf.awaitLog("would make a loop")).contains("remove parents from one of these load balancers");
-        root.awaitLog("would make a loop");
+        assertThat(leaf.awaitLog("would create a loop"))
+                .contains("Remove the setting parents from one of these load balancers");
+        root.awaitLog("would create a loop");
         Waiting.until("the leaf has only its own endpoint", () -> endpoints(4, "shop") == 1);
 
         aStrangerIsRefusedAndNamed(middle);

@@ -138,11 +138,11 @@ class NatTunnelIT {
                         .strip())
                 .hasSize(1_000_000);
 
-        assertThat(first.awaitLog("port 8500 is open to all")).contains("set the filter allow");
-        backend.awaitLog("port 8500 is open to all");
-        assertThat(status("lb1")).contains("port 8500 is open to all");
+        assertThat(first.awaitLog("Port 8500 is open to all")).contains("with the filter allow");
+        backend.awaitLog("Port 8500 is open to all");
+        assertThat(status("lb1")).contains("Port 8500 is open to all");
         assertThat(fabric.output("home", "curl", "-s", "127.0.0.1:9495/api/v1/status"))
-                .contains("if it is meant to be public");
+                .contains("if the port is meant to be public");
 
         String everybody = "{\"filters\": [{\"allow\": [\"0.0.0.0/0\", \"::/0\"]}]}";
         fabric.output(

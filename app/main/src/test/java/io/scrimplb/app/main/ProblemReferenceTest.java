@@ -9,6 +9,7 @@ import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.GeneratedPage;
 import io.scrimplb.app.core.process.ProblemCode;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.app.routing.registry.RegistryProblem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,6 +42,7 @@ final class ProblemReferenceTest {
     private final List<ProblemCode> codes = new ArrayList<>(List.of(RoutingProblem.values()));
 
     ProblemReferenceTest() {
+        codes.addAll(List.of(RegistryProblem.values()));
         codes.addAll(List.of(CoreProblem.values()));
         ScrimpModules.ALL.forEach(module -> codes.addAll(module.problemCodes()));
     }

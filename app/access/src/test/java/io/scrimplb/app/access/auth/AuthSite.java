@@ -264,7 +264,7 @@ final class AuthSite implements AutoCloseable {
     }
 
     synchronized List<String> problems() {
-        return Stream.concat(cluster.registry.problems().stream(), features.problems().stream())
+        return Stream.concat(cluster.registry.status().problems().stream(), features.problems().stream())
                 .map(problem -> problem.subject() + ": " + problem.details())
                 .toList();
     }

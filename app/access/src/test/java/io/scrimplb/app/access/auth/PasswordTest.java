@@ -191,7 +191,7 @@ final class PasswordTest {
                                 + " 'headers': {'request': {'set': {'X-Guess': 'right'}}}}]");
 
         assertThat(site.get("shop.test/", ANNA).status()).isEqualTo(503);
-        assertThat(site.problems()).singleElement().asString().contains("remove the condition");
+        assertThat(site.problems()).singleElement().asString().contains("Remove the condition");
     }
 
     @Test
@@ -270,7 +270,7 @@ final class PasswordTest {
             assertThat(filters == null || filters.admits(InetAddress.getLoopbackAddress(), "shop.test"))
                     .isEqualTo(upstream.name().equals("db"));
         });
-        assertThat(site.problems()).anyMatch(line -> line.contains("cannot see into its connections"));
+        assertThat(site.problems()).anyMatch(line -> line.contains("cannot inspect the connections"));
     }
 
     @Test

@@ -426,7 +426,7 @@ public final class ApplicationChanges implements MembershipEvents {
                 application,
                 one -> question != Inquiry.Question.SERVING || one.state() != Placement.State.FREE);
         if (answer.state() == Placement.State.REFUSED) {
-            throw new RefusedException(String.join("; ", answer.notes()));
+            throw new RefusedException(String.join(" ", answer.notes()));
         }
         return answer;
     }

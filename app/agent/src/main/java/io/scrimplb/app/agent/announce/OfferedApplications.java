@@ -300,9 +300,9 @@ final class OfferedApplications {
                     address.isPresent() ? AgentProblem.APPLICATION_HOST_STALE : AgentProblem.APPLICATION_HOST_UNKNOWN;
             problem.accept(code.of(host, application.name()));
         }
-        Optional<String> reserved = address.flatMap(LocalUpstream::addressRefusal);
+        Optional<Problem> reserved = address.flatMap(LocalUpstream::addressRefusal);
         reserved.ifPresent(
-                why -> problem.accept(AgentProblem.APPLICATION_ADDRESS_RESERVED.of(application.name(), why)));
+                why -> problem.accept(AgentProblem.APPLICATION_ADDRESS_RESERVED.of(application.name(), why.message())));
         return address.isEmpty() || reserved.isPresent()
                 ? application.at(Application.NO_PORT, endpoint.at(null, null))
                 : application.at(

@@ -56,7 +56,7 @@ public enum AgentProblem implements ProblemCode {
     APPLICATION_ADDRESS_RESERVED(error(
             "definitions",
             "An application on {machine} is not served",
-            "The address of {application} {reason}.",
+            "The address of {application} cannot be used. {reason}",
             "Correct its address.")),
     ENGINE_NOT_FOUND(error(
             "docker",

@@ -193,8 +193,11 @@ public record Problem(
         return new Problem(code, severity, subject, arguments, firstSeen, causes, key, endpoint, reporter);
     }
 
+    /** Returns a copy with a further cause, which is shown before the others. */
     public Problem withCause(Problem cause) {
-        return withCauses(List.of(cause));
+        List<Problem> all = new ArrayList<>(causes);
+        all.add(0, cause);
+        return withCauses(all);
     }
 
     public Problem withCauses(List<Problem> newCauses) {

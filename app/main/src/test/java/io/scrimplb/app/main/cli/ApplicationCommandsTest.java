@@ -206,7 +206,7 @@ class ApplicationCommandsTest {
         assertThat(scrimp("add", "site=" + wiki + ",b.test")).startsWith("1 ").contains("lb.yaml:8");
         assertThat(scrimp("add", "other=" + wiki + ",a.test"))
                 .startsWith("1 ")
-                .contains("application site has a.test/ already");
+                .contains("application site already serves a.test/");
         assertThat(scrimp("add", "other=" + wiki + ",b.test@8"))
                 .startsWith("1 ")
                 .contains("allowed-listen-ports");

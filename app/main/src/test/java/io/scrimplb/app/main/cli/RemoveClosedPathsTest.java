@@ -341,7 +341,7 @@ class RemoveClosedPathsTest {
         lb.awaitAdmin(CLOSED);
 
         Files.delete(file);
-        await().until(() -> lb.scrimp("status").contains("define the application again"));
+        await().until(() -> lb.scrimp("status").contains("Define the application again"));
         assertThat(lb.admin()).isEqualTo(CLOSED);
 
         PrintWriter out = new PrintWriter(new StringWriter());

@@ -65,7 +65,7 @@ public record LoginMisfit(String fault, String remedy) {
     }
 
     /** The end of a sentence about the filter. */
-    public String text(String clients) {
+    private String text(String clients) {
         return fault + ", so " + clients + " get 503: " + remedy;
     }
 }

@@ -78,7 +78,7 @@ record DocumentPreview(LoadBalancerConfig file, TlsConfig startedTls, ControlLoo
     private static Stream<String> problems(Plan plan) {
         return plan.status().problems().stream()
                 .filter(problem -> problem.subject().kind().equals(Subject.APPLICATION))
-                .map(problem -> problem.subject().name() + ": " + problem.message());
+                .map(problem -> problem.subject().name() + ": " + problem.details());
     }
 
     private Plan currentPlan() throws StoreException {

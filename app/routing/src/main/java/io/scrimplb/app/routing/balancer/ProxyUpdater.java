@@ -86,8 +86,9 @@ record ProxyUpdater(
     }
 
     @Override
-    public void handlesKnown(Map<String, String> handles) {
+    public void handlesKnown(Map<String, String> handles, Map<String, String> machineNames) {
         conditions.known(handles);
+        labels.setMachineNames(machineNames);
     }
 
     @Override

@@ -398,7 +398,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         ProxySpec next = registry.spec();
         List<SpecProblem> problems = List.of();
         boolean again = wanted || !unbound.isEmpty();
-        output.handlesKnown(registry.handles());
+        output.handlesKnown(registry.handles(), registry.machineNames());
         output.heapNeeded(registry.heapBytes());
         if (again || !next.equals(inForce)) {
             try {

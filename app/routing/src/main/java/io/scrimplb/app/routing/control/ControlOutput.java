@@ -40,8 +40,9 @@ public interface ControlOutput {
      * endpoints holds for their first request.
      *
      * @param handles by member id; usually the same as before
+     * @param machineNames the names of their machines, by handle
      */
-    default void handlesKnown(Map<String, String> handles) {}
+    default void handlesKnown(Map<String, String> handles, Map<String, String> machineNames) {}
 
     /**
      * The set of hosts that may have a certificate changed. Each of them belongs to an application, is served with TLS,

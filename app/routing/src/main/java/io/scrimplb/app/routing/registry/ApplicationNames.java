@@ -99,8 +99,12 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
 
     /** What an operator has to do so that the application with a qualified name gets the plain one. */
     public static String howToGive(String qualified) {
+        return "set \"owner\": \"" + ownerOf(qualified) + "\" in applications/" + UpstreamSpec.localName(qualified);
+    }
+
+    /** Returns the value of the setting {@code owner} that gives a tenant's application its plain name. */
+    static String ownerOf(String qualified) {
         String place = qualified.substring(qualified.indexOf('@') + 1);
-        return "set \"owner\": \"" + (place.startsWith("::") ? "DOMAIN" : place) + "\" in applications/"
-                + UpstreamSpec.localName(qualified);
+        return place.startsWith("::") ? "DOMAIN" : place;
     }
 }

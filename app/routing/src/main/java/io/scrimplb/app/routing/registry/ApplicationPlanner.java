@@ -2,9 +2,9 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.app.core.config.ApplicationSettings;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.PlainHttp;
+import io.scrimplb.app.routing.registry.ProblemFinder.Finding;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
 import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.AddressText;
@@ -16,6 +16,7 @@ import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.EndpointTimeouts;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.HealthSpec;
@@ -27,10 +28,13 @@ import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.SiteSpec;
+import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -66,12 +70,13 @@ final class ApplicationPlanner {
     record Planned(
             RegisteredApplication application,
             @Nullable UpstreamSpec upstream,
-            List<ProblemFinder.Finding> upstreamFindings,
-            List<ProblemFinder.Finding> offerFindings,
+            List<Finding> upstreamFindings,
+            List<Finding> offerFindings,
             ApplicationStatus status,
             RegistryStatus.@Nullable OwnSettings ownSettings,
             long heapBytes) {}
 
+    private final Sources sources;
     private final RegistryPolicy policy;
     private final EndpointAddressRules addresses;
     private final OperatorDecisions decisions;
@@ -90,6 +95,7 @@ final class ApplicationPlanner {
             OperatorDecisions decisions,
             Map<ListenPort, ListenerSpec> listeners,
             Moment now) {
+        this.sources = sources;
         this.policy = policy.operator();
         this.addresses = policy.addresses();
         this.decisions = decisions;
@@ -167,7 +173,7 @@ final class ApplicationPlanner {
 
     private Planned plan(
             RegisteredApplication application, RouteList routes, RolloutStatus rollout, ApplicationCost cost) {
-        List<ProblemFinder.Finding> findings = new ArrayList<>();
+        List<Finding> findings = new ArrayList<>();
         UpstreamSpec upstream = routes.isEmpty() ? null : upstream(application, routes.hosts(), findings);
         Offer decisive = application.decisiveOffer().orElse(null);
         String written = decisive == null ? null : decisive.terms().written();
@@ -229,8 +235,7 @@ final class ApplicationPlanner {
     }
 
     /** @param hosts hosts whose HTTP requests it gets */
-    private UpstreamSpec upstream(
-            RegisteredApplication application, Set<String> hosts, List<ProblemFinder.Finding> findings) {
+    private UpstreamSpec upstream(RegisteredApplication application, Set<String> hosts, List<Finding> findings) {
 
         ApplicationProtocol protocol = Objects.requireNonNullElse(application.protocol(), ApplicationProtocol.HTTP);
         boolean http = protocol.isHttp();
@@ -264,11 +269,8 @@ final class ApplicationPlanner {
                 ListenerSpec listener = listenerAt(ListenPort.of(endpoint.getPort(), protocol));
                 if (listener != null && addresses.isBoundAt(listener.address(), endpoint)) {
                     // A request would loop until all connections are taken.
-                    findings.add(new ProblemFinder.Finding(
-                            Subject.application(application.name()),
-                            offer.source() + " is reached at port " + endpoint.getPort()
-                                    + " of this host, which this load balancer itself listens on; that endpoint is left"
-                                    + " out: give the application another port"));
+                    findings.add(new Finding(RegistryProblem.ENDPOINT_IS_LISTENER.about(
+                            application.name(), offer.source(), endpoint.getPort())));
                     continue;
                 }
                 int weight = decisions.weight(application.name(), offer, endpoint);
@@ -323,7 +325,7 @@ final class ApplicationPlanner {
                 endpoints,
                 terms.toSpec(protocol, domain),
                 health.with(decisive.map(offer -> site(offer.routes())).orElse(SiteSpec.UNKNOWN))
-                        .with(decisive.map(offer -> TenantTimeouts.allowed(application.name(), offer, policy, findings))
+                        .with(decisive.map(offer -> allowedTimeouts(application.name(), offer, findings))
                                 .orElse(health.timeouts())),
                 queue,
                 filters,
@@ -384,9 +386,10 @@ final class ApplicationPlanner {
     }
 
     /** Only checks notice that a server without a backend process has stopped. */
-    private static HealthSpec checked(RegisteredApplication application, HealthSpec wanted) {
+    private HealthSpec checked(RegisteredApplication application, HealthSpec wanted) {
         boolean needed = wanted.check().isEmpty()
-                && application.offersInUse().stream().anyMatch(offer -> LeasedEndpoint.isId(offer.source()));
+                && application.offersInUse().stream()
+                        .anyMatch(offer -> sources.get(offer.source()) instanceof Source.Lease);
         return needed ? wanted.with(CONNECT) : wanted;
     }
 
@@ -409,21 +412,15 @@ final class ApplicationPlanner {
      * that may claim all of these names can set it. Not allowed with {@code *}, which would affect every domain.
      */
     private ConnectionTerms terms(
-            RegisteredApplication application,
-            Offer decisive,
-            Set<String> hosts,
-            List<ProblemFinder.Finding> findings) {
+            RegisteredApplication application, Offer decisive, Set<String> hosts, List<Finding> findings) {
         ConnectionTerms terms = decisive.terms().connection();
         if (decisive.isStatic()
                 || terms.hsts().filter(HstsSpec::includeSubDomains).isEmpty()
                 || (!hosts.isEmpty() && hosts.stream().allMatch(host -> mayClaimBelow(host, decisive)))) {
             return terms;
         }
-        findings.add(new ProblemFinder.Finding(
-                Subject.application(application.name()),
-                decisive.source()
-                        + " sets include-subdomains of hsts but may not claim all names below the application's"
-                        + " domains, so the header is sent without it"));
+        findings.add(
+                new Finding(RegistryProblem.HSTS_SUBDOMAINS_NOT_ALLOWED.about(application.name(), decisive.source())));
         return terms.withoutSubdomains();
     }
 
@@ -441,5 +438,42 @@ final class ApplicationPlanner {
             index--;
         }
         return index;
+    }
+
+    /**
+     * Returns the timeouts of an application. A tenant's are limited, because a waiting request holds memory.
+     *
+     * @param decisive the offer whose settings hold
+     * @param findings gets a line if a timeout is shortened
+     */
+    private EndpointTimeouts allowedTimeouts(String application, Offer decisive, List<Finding> findings) {
+        EndpointTimeouts wanted = timeoutsOf(decisive.terms().settings());
+        if (decisive.rights().unlimited() || wanted.equals(EndpointTimeouts.NONE)) {
+            return wanted;
+        }
+        TimeoutSpec usual = policy.forwarding().timeouts();
+        Duration maximum = policy.forwarding().tenantMaximum();
+        EndpointTimeouts limited = new EndpointTimeouts(
+                limit(wanted.connect(), usual.connect(), maximum),
+                limit(wanted.firstByte(), usual.firstByte(), maximum),
+                limit(wanted.tunnelIdle(), usual.tunnelIdle(), maximum));
+        // What the operator sets for this application replaces the tenant's timeouts, and has no limit.
+        if (limited.equals(wanted)
+                || wanted.equals(timeoutsOf(policy.claims().defaults().of(application, null, refusal -> {})))) {
+            return wanted;
+        }
+        findings.add(new Finding(
+                RegistryProblem.TIMEOUTS_SHORTENED.about(application, decisive.source(), maximum.toSeconds()),
+                decisive.source()));
+        return limited;
+    }
+
+    private static EndpointTimeouts timeoutsOf(Optional<ApplicationSettings> settings) {
+        return settings.map(all -> all.health().timeouts()).orElse(EndpointTimeouts.NONE);
+    }
+
+    private static Optional<Duration> limit(Optional<Duration> wanted, Duration usual, Duration maximum) {
+        Duration longest = Collections.max(List.of(usual, maximum));
+        return wanted.map(timeout -> timeout.compareTo(longest) > 0 ? longest : timeout);
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.membership.Claims;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -36,8 +37,6 @@ final class ApplicationQuota {
      */
     static final int MAX_LIMITED_APPLICATIONS = ApplicationTable.MAX_APPLICATIONS / 4;
 
-    private static final String ADVICE = "announce less, or raise limits.memory of the load balancer";
-
     private final ApplicationCost cost;
     private final long limitedBytes;
     private final long trustedBytes;
@@ -59,7 +58,7 @@ final class ApplicationQuota {
      *
      * @param refusal why some are missing; empty if none is
      */
-    record Fitting(Map<String, Offer> offers, Optional<String> refusal) {}
+    record Fitting(Map<String, Offer> offers, Optional<Problem> refusal) {}
 
     /**
      * @param heapBytes heap that applications may take
@@ -166,7 +165,7 @@ final class ApplicationQuota {
         if (lacking) {
             waiting.add(source);
         }
-        return new Fitting(fitting, refusal(refused, places <= 0));
+        return new Fitting(fitting, refusal(source, refused, places <= 0));
     }
 
     private static int places(Offer offer) {
@@ -233,9 +232,7 @@ final class ApplicationQuota {
         return kept.size() == offer.entries().size()
                 ? offer
                 : offer.withEntries(
-                        List.copyOf(kept),
-                        offer.source() + " offers more endpoints than there is room for; only " + kept.size()
-                                + " are used");
+                        List.copyOf(kept), RegistryProblem.NO_ROOM_FOR_ENDPOINTS.of(offer.source(), kept.size()));
     }
 
     private static Offer cutHosts(Offer offer, int count, long bytes, @Nullable Offer before) {
@@ -257,19 +254,20 @@ final class ApplicationQuota {
         String first = order.get(kept.size());
         return offer.withHosts(
                 kept,
-                offer.source() + " claims more names than there is room for; " + OfferValidator.printable(first)
-                        + " and " + (hosts.size() - kept.size() - 1) + " more are left out");
+                RegistryProblem.NO_ROOM_FOR_DOMAINS.of(
+                        offer.source(), OfferValidator.printable(first), hosts.size() - kept.size() - 1));
     }
 
-    private static Optional<String> refusal(List<String> refused, boolean own) {
+    private static Optional<Problem> refusal(String source, List<String> refused, boolean own) {
         if (refused.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of("offers " + refused.size() + " applications more than "
-                + (own
-                        ? "the " + APPLICATIONS_PER_LIMITED_MEMBER + " that a member with a join token may have"
-                        : "there is room for")
-                + "; left out: " + OfferValidator.listed(refused) + (own ? "" : "; " + ADVICE));
+        String names = OfferValidator.listed(refused);
+        return Optional.of(
+                own
+                        ? RegistryProblem.TOO_MANY_TENANT_APPLICATIONS.about(
+                                source, APPLICATIONS_PER_LIMITED_MEMBER, refused.size(), names)
+                        : RegistryProblem.NO_ROOM_FOR_APPLICATIONS.about(source, refused.size(), names));
     }
 
     /** Frees the room of a member. */

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.process.Difference;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.TunnelAddress;
@@ -49,7 +50,7 @@ final class ApplicationTable {
     private final Map<String, RegisteredApplication> leftovers = new TreeMap<>();
 
     /** Why applications of a source are left out altogether, by source. */
-    private final Map<String, String> refusals = new TreeMap<>();
+    private final Map<String, List<Problem>> refusals = new TreeMap<>();
     /** Names of the applications that each source offers now. */
     private final Map<String, Set<String>> namesBySource = new LinkedHashMap<>();
 
@@ -223,13 +224,16 @@ final class ApplicationTable {
     }
 
     /** Why applications of a source are left out altogether, by source. */
-    Map<String, String> refusals() {
+    Map<String, List<Problem>> refusals() {
         return Collections.unmodifiableMap(refusals);
     }
 
     /** Adds a reason why a source does not get everything. It holds until the source's offers are replaced. */
-    void refuse(String source, String why) {
-        refusals.merge(source, why, (first, further) -> first + "; it also " + further);
+    void refuse(String source, Problem reason) {
+        refusals.merge(
+                source,
+                List.of(reason),
+                (first, more) -> Stream.concat(first.stream(), more.stream()).toList());
     }
 
     /**
@@ -457,18 +461,14 @@ final class ApplicationTable {
         if (!OfferValidator.isValidName(name)) {
             refusals.put(
                     source,
-                    "offers an application with the invalid name '" + OfferValidator.printable(name)
-                            + "'; it is left out (allowed are up to 64 letters, digits, . _ -)");
+                    List.of(RegistryProblem.APPLICATION_NAME_INVALID.about(source, OfferValidator.printable(name))));
             return null;
         }
         int counted = applications.size() - names(Offer.STATIC).size();
         if (!source.equals(Offer.STATIC)
                 && counted >= MAX_APPLICATIONS
                 && !makeRoom(!offer.rights().unlimited())) {
-            refusals.put(
-                    source,
-                    "offers application " + name + ", but " + MAX_APPLICATIONS
-                            + " applications are known already; it is left out");
+            refusals.put(source, List.of(RegistryProblem.TOO_MANY_APPLICATIONS.about(source, name, MAX_APPLICATIONS)));
             return null;
         }
         return new RegisteredApplication(name, closed.rivals(name));

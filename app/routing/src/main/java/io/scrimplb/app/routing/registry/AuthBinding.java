@@ -1,11 +1,12 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.ApplicationSettings;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.AuthGuardSpec;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.application.LoginMisfit;
+import io.scrimplb.app.routing.registry.ProblemFinder.Finding;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ConditionalSpec;
@@ -39,7 +40,7 @@ final class AuthBinding {
     private final AssignedRoutes routes;
     private final Map<String, RegisteredApplication> applications;
 
-    private final List<ProblemFinder.Finding> findings;
+    private final List<Finding> findings;
 
     /** The users of one filter, and who has set it. */
     private record Passwords(String owner, Set<String> users) {}
@@ -51,7 +52,7 @@ final class AuthBinding {
             RegistryPolicy policy,
             AssignedRoutes routes,
             Map<String, RegisteredApplication> applications,
-            List<ProblemFinder.Finding> findings) {
+            List<Finding> findings) {
         this.policy = policy;
         this.routes = routes;
         this.logins = policy.forwarding().logins();
@@ -137,10 +138,11 @@ final class AuthBinding {
     /** Reports a fault if it affects a host. */
     private void report(String name, List<String> affected, LoginMisfit misfit) {
         if (!affected.isEmpty()) {
-            report(
+            report(RegistryProblem.AUTH_LOGIN_UNUSABLE.about(
                     name,
-                    misfit.text("clients of "
-                            + OfferValidator.listed(affected.stream().sorted().toList())));
+                    misfit.fault(),
+                    OfferValidator.listed(affected.stream().sorted().toList()),
+                    misfit.remedy()));
         }
     }
 
@@ -156,9 +158,7 @@ final class AuthBinding {
                     .flatMap(offer -> offer.routes().hosts().stream())
                     .toList();
             if (AuthSpec.protects(upstream.filters(), domains)) {
-                report(
-                        upstream.name(),
-                        "cannot see into its connections, so they are closed: use the protocol http, or exempt its domains with unless");
+                report(RegistryProblem.AUTH_NEEDS_HTTP.about(upstream.name()));
             }
             return upstream;
         }
@@ -191,9 +191,7 @@ final class AuthBinding {
         List<FilterSpec> filters = new ArrayList<>(upstream.filters());
         filters.add(0, new AuthGuardSpec(List.copyOf(headers), List.copyOf(cookies), users, used, !tenants.isEmpty()));
         if (!tenants.isEmpty() && filters.stream().anyMatch(filter -> probes(filter, cookies, users))) {
-            report(
-                    name,
-                    "keeps cookies and passwords from tenants, but a condition looks into them, so clients get 503: remove the condition on Cookie or Authorization");
+            report(RegistryProblem.AUTH_CONDITION_READS_SECRET.about(name));
             filters = List.of(new AuthSpec(Map.of(), "", List.of(), List.of(), AuthSpec.Scope.UNKNOWN));
         }
         if (users.isEmpty()) {
@@ -287,11 +285,7 @@ final class AuthBinding {
         return Objects.requireNonNull(applications.get(name));
     }
 
-    private void report(String name, String text) {
-        Subject subject = Subject.application(name);
-        findings.add(application(name)
-                .decisiveOffer()
-                .map(offer -> new ProblemFinder.Finding(subject, "auth " + text, offer.source()))
-                .orElseGet(() -> new ProblemFinder.Finding(subject, "auth " + text)));
+    private void report(Problem problem) {
+        findings.add(Finding.ofSettings(problem, application(problem.subject().name())));
     }
 }

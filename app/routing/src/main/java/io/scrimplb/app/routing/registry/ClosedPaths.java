@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.registry.ClosedPath.Place;
+import io.scrimplb.app.routing.registry.ProblemFinder.Finding;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.UpstreamSpec;
@@ -661,10 +661,9 @@ final class ClosedPaths {
     /**
      * Returns warnings about closed applications, and about applications that could not be recorded because of a limit.
      */
-    List<ProblemFinder.Finding> findings(
-            AssignedRoutes routes, Map<String, RegisteredApplication> applications, Moment now) {
+    List<Finding> findings(AssignedRoutes routes, Map<String, RegisteredApplication> applications, Moment now) {
         Set<Offered> present = allOffered();
-        Set<ProblemFinder.Finding> findings = new LinkedHashSet<>();
+        Set<Finding> findings = new LinkedHashSet<>();
         Map<Claims, Integer> reported = new HashMap<>();
         for (ClosedPath entry : all()) {
             String name = entry.name();
@@ -677,12 +676,7 @@ final class ClosedPaths {
                     && entry.places().stream().anyMatch(Place::canFallThrough)
                     && !isDefined(entry, present)
                     && reported.merge(entry.rights(), 1, Integer::sum) <= MAX_REPORTED) {
-                findings.add(warning(
-                        name,
-                        explain(entry, route.get(), closed) + " run 'scrimp remove " + name
-                                + "' to leave its requests to other applications",
-                        Problem.CLOSED,
-                        name + " stays closed"));
+                findings.add(new Finding(explain(entry, route.get(), closed)));
             }
         }
         Map<Claims, Set<String>> unrecorded = new LinkedHashMap<>();
@@ -693,28 +687,26 @@ final class ClosedPaths {
                         .add(one.key().name()));
         unrecorded.values().stream()
                 .map(List::copyOf)
-                .forEach(names -> findings.add(warning(
-                        names.get(0),
-                        "the limit of closed paths is reached, so those of " + OfferValidator.listed(names)
-                                + " would fall to another application: run 'scrimp remove' for applications that are gone",
-                        "unrecorded",
-                        "The paths of " + names.get(0) + " would not stay closed")));
+                .forEach(names -> findings.add(new Finding(
+                        RegistryProblem.TOO_MANY_CLOSED_PATHS.about(names.get(0), OfferValidator.listed(names)))));
         return List.copyOf(findings);
     }
 
     /**
-     * Returns the first part of a warning: what is closed, why, and the start of the remedy, which the caller
-     * completes. If a domain could not be read, the closed sites are listed, because the user has no other way to find
+     * Returns the warning about a closed application.
+     * If a domain could not be read, the closed sites are listed, because the user has no other way to find
      * them.
      */
-    private String explain(ClosedPath entry, Route first, List<Route> closed) {
+    private Problem explain(ClosedPath entry, Route first, List<Route> closed) {
         boolean stillDefined = hasUnreadableDefinition(entry);
-        String remedy = stillDefined ? "correct the definition, or delete it and" : "define the application again, or";
+        Problem problem = stillDefined
+                ? RegistryProblem.CLOSED_DEFINITION_INVALID.about(entry.name())
+                : RegistryProblem.CLOSED_APPLICATION_GONE.about(entry.name());
         if (closed.isEmpty() || entry.places().stream().noneMatch(Place::hasUnknownDomain)) {
-            String reason = stillDefined
-                    ? "its definition cannot be used"
-                    : "it was protected or its definition could not be read";
-            return first + " answers 503, because " + reason + ": " + remedy;
+            return problem.withCause(
+                    stillDefined
+                            ? RegistryProblem.ROUTE_DEFINITION_INVALID.about(entry.name(), first)
+                            : RegistryProblem.ROUTE_WAS_PROTECTED.about(entry.name(), first));
         }
         List<String> sites = closed.stream()
                 .map(route -> route.host().equals(Claims.ANY_DOMAIN)
@@ -724,8 +716,8 @@ final class ClosedPaths {
                 .sorted(Comparator.comparing((String site) -> site.startsWith("/"))
                         .thenComparing(Comparator.naturalOrder()))
                 .toList();
-        return "a domain in its definition could not be read, so clients get 503 on every site that it may have meant ("
-                + OfferValidator.listed(sites, MAX_REPORTED) + "): " + remedy;
+        return problem.withCause(RegistryProblem.ROUTE_DOMAIN_UNREADABLE.about(
+                entry.name(), OfferValidator.listed(sites, MAX_REPORTED)));
     }
 
     /** Returns when an application will have been without a backend for longer than a restart takes. */
@@ -742,13 +734,5 @@ final class ClosedPaths {
                 .flatMap(application -> reportedAt(application).stream())
                 .filter(now.uptime()::isBefore)
                 .min(Comparator.naturalOrder());
-    }
-
-    private static ProblemFinder.Finding warning(String name, String message, String condition, String summary) {
-        return new ProblemFinder.Finding(
-                Subject.application(name),
-                message,
-                null,
-                problem -> problem.warning().called(condition, summary));
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
@@ -102,13 +103,13 @@ record EndpointAddressRules(
      * The outcome for one application; at most one component is present.
      *
      * @param address null if it is refused
-     * @param refusal why it is refused; continues "the address of NAME"
+     * @param refusal why it is refused
      */
     record Verdict(
-            @Nullable InetSocketAddress address, @Nullable String refusal) {
+            @Nullable InetSocketAddress address, @Nullable Problem refusal) {
         static final Verdict NO_PORT = new Verdict(null, null);
 
-        static Verdict refused(String why) {
+        static Verdict refused(Problem why) {
             return new Verdict(null, why);
         }
     }
@@ -135,8 +136,7 @@ record EndpointAddressRules(
         }
         AddressRange network = endpoint.network();
         if (network != null && (seen == null || !(isThisHost(seen) || network.contains(seen)))) {
-            return Verdict.refused("is " + endpoint.host()
-                    + ", in a network of containers to which this load balancer does not belong");
+            return Verdict.refused(RegistryProblem.ADDRESS_IN_CONTAINER_NETWORK.of(endpoint.host()));
         }
         return check(memberAddress, endpoint.host(), application, facts);
     }
@@ -159,27 +159,27 @@ record EndpointAddressRules(
                 ? IpLiteral.parse(advertised).orElse(null)
                 : limited ? ofLimitedMember(memberAddress, seen, facts) : memberAddress;
         if (host == null) {
-            return Verdict.refused("is not an IP address");
+            return Verdict.refused(RegistryProblem.ADDRESS_NOT_NUMERIC.of());
         }
         if (port < 1 || port > 65_535) {
-            return Verdict.refused("has port " + port + ", which does not exist");
+            return Verdict.refused(RegistryProblem.ADDRESS_PORT_INVALID.of(port));
         }
-        Optional<String> refusal = reserved(host).or(() -> embeddedIpv4(host).flatMap(EndpointAddressRules::reserved));
+        Optional<Problem> refusal = reserved(host).or(() -> embeddedIpv4(host).flatMap(EndpointAddressRules::reserved));
         if (refusal.isPresent()) {
             return Verdict.refused(refusal.get());
         }
         String shown = host.getHostAddress();
         if (TunnelAddress.is(host) && !host.equals(seen)) {
-            return Verdict.refused("is " + shown + ", which stands for the tunnel of another backend");
+            return Verdict.refused(RegistryProblem.ADDRESS_OF_OTHER_TUNNEL.of(shown));
         }
         boolean onThisHost = seen != null && isThisHost(seen);
         if (!onThisHost
                 && (reachesThisHost(host)
                         || embeddedIpv4(host).filter(this::reachesThisHost).isPresent())) {
-            return Verdict.refused("is " + shown + ", which is this load balancer's own host and not the backend's"
-                    + (host.isLoopbackAddress() && seen != null && !host.equals(memberAddress)
-                            ? " (to reach it from here, set tunnel to auto there)"
-                            : ""));
+            return Verdict.refused(
+                    host.isLoopbackAddress() && seen != null && !host.equals(memberAddress)
+                            ? RegistryProblem.ADDRESS_NEEDS_TUNNEL.of(shown)
+                            : RegistryProblem.ADDRESS_OF_THIS_HOST.of(shown));
         }
         boolean named = !limited || facts.claims().allowsAddress(host);
         // An operator's backend on this host reaches the same private addresses as this process, such as those of
@@ -190,14 +190,12 @@ record EndpointAddressRules(
                 && PrivateAddresses.isPrivate(host);
         boolean proven = host.equals(seen) || (onThisHost && reachesThisHost(host)) || sameNetworks;
         if (!named && !proven) {
-            return Verdict.refused("is " + shown + ", but it connects from "
-                    + (seen == null ? "an address that is not known yet" : seen.getHostAddress())
-                    + " and its join token does not name that address (--addresses)");
+            return Verdict.refused(RegistryProblem.ADDRESS_NOT_PROVEN.of(
+                    shown, seen == null ? "an address that is not known yet" : seen.getHostAddress()));
         }
         // A member behind another load balancer's forwarded port seems to be there, but is not.
         if (!named && otherLoadBalancers.contains(host)) {
-            return Verdict.refused("is " + shown
-                    + ", where another load balancer is, and its join token does not name that address (--addresses)");
+            return Verdict.refused(RegistryProblem.ADDRESS_OF_OTHER_BALANCER.of(shown));
         }
         InetSocketAddress endpoint = new InetSocketAddress(host, port);
         if (application.protocol().usesTcp()
@@ -205,9 +203,7 @@ record EndpointAddressRules(
                         || ((limited || application.isContainer())
                                 && ownPorts.contains(port)
                                 && reachesThisHost(host)))) {
-            return Verdict.refused(
-                    "is " + shown + " and its port " + port
-                            + ", where this load balancer's admin address or cluster port is, or one of its directories or sockets");
+            return Verdict.refused(RegistryProblem.ADDRESS_OF_INTERNAL_PORT.of(port, shown));
         }
         return new Verdict(endpoint, null);
     }
@@ -241,17 +237,17 @@ record EndpointAddressRules(
     }
 
     /** Why no application can have an address. */
-    static Optional<String> reserved(InetAddress host) {
+    static Optional<Problem> reserved(InetAddress host) {
         String shown = host.getHostAddress();
         if (host.isLinkLocalAddress()) {
             // 169.254/16 has the metadata services of clouds; fe80::/10 is another host on each link.
-            return Optional.of("is " + shown + ", which is link-local");
+            return Optional.of(RegistryProblem.ADDRESS_LINK_LOCAL.of(shown));
         }
         if (host.isAnyLocalAddress() || host.isMulticastAddress()) {
-            return Optional.of("is " + shown + ", which is not the address of a host");
+            return Optional.of(RegistryProblem.ADDRESS_NOT_UNICAST.of(shown));
         }
         if (METADATA.contains(host)) {
-            return Optional.of("is " + shown + ", where clouds give credentials to their machines");
+            return Optional.of(RegistryProblem.ADDRESS_OF_METADATA_SERVICE.of(shown));
         }
         return Optional.empty();
     }

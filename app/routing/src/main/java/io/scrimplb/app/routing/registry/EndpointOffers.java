@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Branch;
@@ -43,7 +44,7 @@ final class EndpointOffers {
     Offer join(List<Application> entries, Function<Application, Offer> check) {
         Offer first = check.apply(entries.get(0));
         RouteSet routes = first.routes();
-        Set<String> refusals = new LinkedHashSet<>();
+        Set<Problem> refusals = new LinkedHashSet<>();
         Set<ApplicationVersion> versions = new HashSet<>();
         Map<InetSocketAddress, Offer> accepted = new LinkedHashMap<>();
         for (int i = 0; i < entries.size(); i++) {
@@ -59,21 +60,18 @@ final class EndpointOffers {
                 continue;
             }
             if (offer.protocol() != first.protocol() || offer.isChild() != first.isChild()) {
-                refusals.add(first.source() + " offers it with several protocols; only "
-                        + first.protocol().label() + " is used");
+                refusals.add(RegistryProblem.ENDPOINT_PROTOCOLS_DIFFER.of(
+                        first.source(), first.protocol().label()));
             } else if (versions.size() == Branch.MAX_VERSIONS
                     && !versions.contains(offer.terms().version())) {
-                refusals.add(first.source() + " offers more than " + Branch.MAX_VERSIONS
-                        + " versions; the others are left out");
+                refusals.add(RegistryProblem.TOO_MANY_VERSIONS.of(first.source(), Branch.MAX_VERSIONS));
             } else {
                 versions.add(offer.terms().version());
                 offer.endpoints().forEach(at -> accepted.putIfAbsent(at, offer));
                 Optional<RouteSet> both = routes.with(offer.routes());
                 routes = both.orElse(routes);
                 if (both.isEmpty()) {
-                    refusals.add(
-                            first.source()
-                                    + " offers it with different routes, and only some are used: give all its endpoints the same domains, paths and listen-port");
+                    refusals.add(RegistryProblem.ENDPOINT_ROUTES_DIFFER.of(first.source()));
                 }
             }
         }
@@ -109,8 +107,7 @@ final class EndpointOffers {
         String round = branch.path().stream()
                 .dropWhile(name -> !ownCluster.contains(name))
                 .collect(Collectors.joining(" > "));
-        String refusal = offer.source() + " would make a loop (" + round
-                + " > here) and is left out: remove parents from one of these load balancers";
+        Problem refusal = RegistryProblem.TREE_LOOP.of(offer.source(), round);
         return new Offer(
                 offer.source(),
                 offer.protocol(),

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.proxy.spec.AdminState;
 import java.util.ArrayList;
@@ -24,11 +25,11 @@ public record LeaseStatus(
             ApplicationTable applications,
             AssignedRoutes routes,
             OperatorDecisions decisions,
-            Map<String, Set<String>> problems) {
+            Map<String, Set<Problem>> problems) {
         String name = applications.names(known.id()).stream().findFirst().orElse("");
         RegisteredApplication application = applications.applications().get(name);
         Offer offer = applications.offer(known.id(), name);
-        List<String> all = new ArrayList<>(problems.getOrDefault(known.id(), Set.of()));
+        List<String> all = new ArrayList<>(ProblemFinder.lines(problems.getOrDefault(known.id(), Set.of())));
         Set<String> hosts = Set.of();
         if (application != null
                 && offer != null

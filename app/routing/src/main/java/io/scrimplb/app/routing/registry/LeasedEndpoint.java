@@ -49,18 +49,13 @@ public record LeasedEndpoint(String id, InetAddress address, Application applica
                 || (!facts.claims().unlimited() && owner(caller).equals(owner(facts.claims())));
     }
 
-    private static String owner(Claims claims) {
+    static String owner(Claims claims) {
         return String.join(" ", new TreeSet<>(claims.domains())) + claims.ports();
-    }
-
-    /** Whether the source of an offer is the id of such an application. */
-    static boolean isId(String source) {
-        return source.indexOf(MARK) >= 0;
     }
 
     /** The same text for all sources of offers with such tokens that allow the same; empty for others. */
     public static Optional<String> token(String source) {
-        return isId(source) && source.indexOf(TOKEN) >= 0
+        return source.indexOf(MARK) >= 0 && source.indexOf(TOKEN) >= 0
                 ? Optional.of(source.substring(source.indexOf(TOKEN)))
                 : Optional.empty();
     }

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.core.certificates.PemException;
 import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.app.core.config.ApplicationSettings;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;
@@ -24,10 +25,10 @@ public final class LocalUpstream {
 
     private LocalUpstream() {}
 
-    /** Returns why load balancers refuse an address, as the end of the sentence "its address ..."; empty if it is not reserved. */
-    public static Optional<String> addressRefusal(InetAddress host) {
+    /** Returns why load balancers refuse an address, or empty if it is not reserved. */
+    public static Optional<Problem> addressRefusal(InetAddress host) {
         return TunnelAddress.is(host)
-                ? Optional.of("is " + host.getHostAddress() + ", which stands for the tunnel of another backend")
+                ? Optional.of(RegistryProblem.ADDRESS_OF_OTHER_TUNNEL.of(host.getHostAddress()))
                 : EndpointAddressRules.reserved(host);
     }
 

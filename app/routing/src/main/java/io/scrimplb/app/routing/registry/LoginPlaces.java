@@ -1,6 +1,8 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.routing.registry.RegistryProblem.Obstacle;
+import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,11 +31,11 @@ final class LoginPlaces {
     }
 
     /** Why a claim gets nothing on a host; empty if no login is the reason. */
-    Optional<String> refusal(String host, RouteClaim claim) {
+    Optional<Obstacle> refusal(String host, RouteClaim claim) {
         String name = claim.claimant().application();
         return byHost.containsKey(host) && ApplicationNames.isQualified(name)
-                ? Optional.of("that is the host of the login " + byHost.get(host)
-                        + "; to trust this application with it, an operator has to " + ApplicationNames.howToGive(name))
+                ? Optional.of(RegistryProblem.HOST_OF_LOGIN.obstacle(
+                        byHost.get(host), ApplicationNames.ownerOf(name), UpstreamSpec.localName(name)))
                 : Optional.empty();
     }
 

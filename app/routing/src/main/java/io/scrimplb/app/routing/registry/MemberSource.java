@@ -197,11 +197,6 @@ record MemberSource(
         return clean(member.name(), 64) + "-" + id.substring(0, Math.min(ID_CHARACTERS, id.length()));
     }
 
-    /** The name of the member in a handle. */
-    static String nameIn(String handle) {
-        return handle.replaceFirst("-[0-9a-f]{8}(-[0-9a-f-]{27})?$", "");
-    }
-
     /** Used if two members have the same short handle. */
     static String longHandle(Member member) {
         return clean(member.name(), 64) + "-" + clean(member.id(), 64);

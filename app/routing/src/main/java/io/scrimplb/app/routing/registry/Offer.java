@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.ApplicationSettings;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.model.application.Route;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param routes the routes that it asks for and may have
  * @param rights what the member's join token allows; unlimited without a token
  * @param terms weight and other settings
- * @param refusals what it may not have, one line each
+ * @param refusals why it does not get everything that it asks for. The subjects of these problems have no name yet
  * @param entries each endpoint with its own terms if a member announces several; else empty
  */
 record Offer(
@@ -45,7 +46,7 @@ record Offer(
         RouteSet routes,
         Claims rights,
         Terms terms,
-        List<String> refusals,
+        List<Problem> refusals,
         List<Entry> entries) {
     /** Source of the applications in the load balancer's own configuration file. Handles of members differ from it. */
     static final String STATIC = EndpointSpec.STATIC_MEMBER;
@@ -171,16 +172,16 @@ record Offer(
      *
      * @param refusal why the others are missing
      */
-    Offer withHosts(Set<String> hosts, String refusal) {
-        List<String> all = new ArrayList<>(refusals);
+    Offer withHosts(Set<String> hosts, Problem refusal) {
+        List<Problem> all = new ArrayList<>(refusals);
         all.add(refusal);
         return new Offer(
                 source, protocol, usable, endpoints, routes.withHosts(hosts), rights, terms, List.copyOf(all), entries);
     }
 
     /** The same offer with only some of its entries. */
-    Offer withEntries(List<Entry> kept, String refusal) {
-        List<String> all = new ArrayList<>(refusals);
+    Offer withEntries(List<Entry> kept, Problem refusal) {
+        List<Problem> all = new ArrayList<>(refusals);
         all.add(refusal);
         List<InetSocketAddress> at = kept.stream().map(Entry::endpoint).toList();
         return new Offer(source, protocol, usable, at, routes, rights, terms, List.copyOf(all), kept);

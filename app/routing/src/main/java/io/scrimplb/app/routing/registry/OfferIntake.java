@@ -106,7 +106,7 @@ final class OfferIntake {
             List<Application> same = Objects.requireNonNull(byName.get(name));
             Claims ofOwner = ownerRights(same.get(0), rights);
             Function<Application, Offer> check = application -> validator.announced(
-                    source,
+                    announcer,
                     name,
                     application,
                     application.hasPort()
@@ -125,9 +125,7 @@ final class OfferIntake {
                 name -> announcement.complete() && !byName.containsKey(name));
         if (!doubles.isEmpty()) {
             applications.refuse(
-                    source,
-                    "offers applications of different owners with the same name and domain; left out: "
-                            + OfferValidator.listed(doubles) + "; rename them");
+                    source, RegistryProblem.APPLICATION_NAME_AMBIGUOUS.about(source, OfferValidator.listed(doubles)));
         }
         fitting.refusal().ifPresent(refusal -> applications.refuse(source, refusal));
         List<ClosedPaths.Definition> definitions = definitions(source, announcement, rights);
@@ -234,7 +232,7 @@ final class OfferIntake {
     }
 
     /** The offer that an application would make, whatever its address is. Changes nothing. */
-    Offer examine(String source, Application application, MemberFacts facts) {
+    Offer examine(Source source, Application application, MemberFacts facts) {
         var anywhere =
                 new EndpointAddressRules.Verdict(new InetSocketAddress(InetAddress.getLoopbackAddress(), 1), null);
         return validator.announced(

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.certificates.PemException;
 import io.scrimplb.app.core.config.ApplicationSettings;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.VersionRange;
 import io.scrimplb.membership.Application;
@@ -104,8 +105,9 @@ final class OfferValidator {
      * @param rights what the member's join token allows; unlimited without a token
      */
     Offer announced(
-            String source, String name, Application application, EndpointAddressRules.Verdict verdict, Claims rights) {
-        List<String> refusals = new ArrayList<>();
+            Source origin, String name, Application application, EndpointAddressRules.Verdict verdict, Claims rights) {
+        List<Problem> refusals = new ArrayList<>();
+        String source = origin.handle();
         InetSocketAddress endpoint = verdict.address();
         Optional<ConnectionTerms> connection = connection(source, application.options(), refusals);
         String own = application.options().settings();
@@ -114,25 +116,21 @@ final class OfferValidator {
         Request request = new Request(application, false, rights);
         Optional<String> foreign = rights.unlimited() ? Optional.empty() : foreignHost(source, own, endpoint, rights);
         if (foreign.isPresent()) {
-            refusals.add(
-                    source + " rewrites the host to " + printable(foreign.get())
-                            + "; its endpoint is left out: use a domain of its join token, or localhost with \"tunnel\": \"on\"");
+            refusals.add(RegistryProblem.REWRITE_HOST_NOT_ALLOWED.of(source, printable(foreign.get())));
             settings = Optional.empty();
         }
         if (!application.hasPort()
                 && application.endpoint() == null
                 && settings.filter(all -> all.filters().stream().noneMatch(RespondSpec.class::isInstance))
                         .isPresent()) {
-            refusals.add(source
-                    + " has no application-port, and no filter that responds to all requests: add one of the two");
+            refusals.add(RegistryProblem.APPLICATION_PORT_MISSING.of(source));
         }
         if (verdict.refusal() != null) {
-            refusals.add("the address of " + source + " " + verdict.refusal()
-                    + "; its endpoint is left out: "
-                    + (application.host() != null
-                            ? "use an address that this load balancer can reach, or set tunnel to on there"
-                            : "correct " + (LeasedEndpoint.isId(source) ? "address" : "advertise-address")
-                                    + " or application-port there"));
+            Problem refusal = application.host() != null
+                    ? RegistryProblem.ENDPOINT_ADDRESS_REFUSED.of(source)
+                    : RegistryProblem.ADDRESS_REFUSED.of(
+                            source, origin instanceof Source.Lease ? "address" : "advertise-address");
+            refusals.add(refusal.withCause(verdict.refusal()));
         }
         return offer(
                 source,
@@ -177,12 +175,11 @@ final class OfferValidator {
     /** Checks an application from the load balancer's own file. It needs no permission, but has to be well-formed. */
     Offer fromFile(StaticBackend backend) {
         Application application = backend.application();
-        List<String> refusals = new ArrayList<>();
+        List<Problem> refusals = new ArrayList<>();
         List<InetSocketAddress> endpoints = new ArrayList<>();
         for (InetSocketAddress address : new LinkedHashSet<>(backend.addresses())) {
             if (address.isUnresolved()) {
-                refusals.add("static-backends: " + printable(address.getHostString())
-                        + " could not be resolved; that endpoint is left out: correct the address, or the name server");
+                refusals.add(RegistryProblem.STATIC_ADDRESS_UNRESOLVED.of(printable(address.getHostString())));
             } else {
                 endpoints.add(address);
             }
@@ -246,19 +243,18 @@ final class OfferValidator {
      * Empty if the application's certificate authorities cannot be read: without them any certificate would be trusted.
      */
     private static Optional<ConnectionTerms> connection(
-            String source, ApplicationOptions options, List<String> refusals) {
+            String source, ApplicationOptions options, List<Problem> refusals) {
         try {
             return Optional.of(ConnectionTerms.of(options));
         } catch (PemException e) {
-            refusals.add(source + " names a ca for backend-tls that " + e.getMessage()
-                    + "; its endpoint is left out: correct that file there");
+            refusals.add(RegistryProblem.BACKEND_CA_INVALID.of(source, String.valueOf(e.getMessage())));
             return Optional.empty();
         }
     }
 
     /** Empty if its filters cannot be read: they may protect the application. */
     private synchronized Optional<ApplicationSettings> settings(
-            String source, String application, @Nullable String own, List<String> refusals) {
+            String source, String application, @Nullable String own, List<Problem> refusals) {
         if (known.size() >= MAX_KNOWN || knownBytes > MAX_KNOWN_BYTES) {
             knownBytes = 0;
             known.clear();
@@ -272,11 +268,13 @@ final class OfferValidator {
                     faults.stream().limit(MAX_LISTED).toList());
         });
         Optional<ApplicationSettings> settings = read.settings();
-        String consequence = settings.isPresent()
-                ? "; this load balancer's default is used"
-                : "; its endpoint is left out, since filters may protect it: correct them there, or update this load"
-                        + " balancer";
-        read.faults().forEach(fault -> refusals.add(source + " sets " + fault + consequence));
+
+        for (String fault : read.faults()) {
+            refusals.add(
+                    settings.isPresent()
+                            ? RegistryProblem.SETTING_INVALID.of(source, fault)
+                            : RegistryProblem.FILTERS_INVALID.of(source, fault));
+        }
         return settings;
     }
 
@@ -334,28 +332,25 @@ final class OfferValidator {
     }
 
     /** The routes that an application may have. */
-    private RouteSet routes(String source, ApplicationProtocol protocol, Request request, List<String> refusals) {
+    private RouteSet routes(String source, ApplicationProtocol protocol, Request request, List<Problem> refusals) {
         int asked = request.listenPort() == null ? defaultPort(protocol) : request.listenPort();
         // The redirect port sends every request to https, so the application is reached there.
         boolean moved = !protocol.takesWholePort() && policy.tls().movesToHttps(asked);
         int port = moved ? policy.tls().httpsPort() : asked;
         RouteSet routes = RouteSet.NONE;
         if (!request.isUsableAs(protocol)) {
-            refusals.add(
-                    source + " offers it as tls without domains, which are needed to tell its connections from those of"
-                            + " others; it is left out");
+            refusals.add(RegistryProblem.DOMAINS_MISSING.of(source));
         } else if (port < 0 || port > 65_535) {
-            refusals.add(source + " asks for port " + port + ", which does not exist");
+            refusals.add(RegistryProblem.LISTEN_PORT_INVALID.of(source, port));
         } else if (!request.permitted() && !policy.allowsPort(port)) {
             refusals.add(
-                    source + asks(request, asked, port)
-                            + ", which is not in allowed-listen-ports of this load balancer; it is not opened: add it there and run 'scrimp reload', or choose another listen-port");
+                    RegistryProblem.LISTEN_PORT_NOT_ALLOWED.of(source, port).withCauses(redirection(asked, port)));
         } else if (!request.rights().allowsPort(port)) {
-            refusals.add(source + asks(request, asked, port) + ", which its join token does not allow ("
-                    + listed(request.rights().ports().stream()
-                            .map(PortRange::toString)
-                            .toList())
-                    + "); it is not opened");
+            List<String> allowed =
+                    request.rights().ports().stream().map(PortRange::toString).toList();
+            refusals.add(RegistryProblem.LISTEN_PORT_NOT_IN_TOKEN
+                    .of(source, port, listed(allowed))
+                    .withCauses(redirection(asked, port)));
         } else if (protocol.takesWholePort()) {
             routes = whole(source, port, protocol, request.rights(), refusals);
         } else if (protocol == ApplicationProtocol.TLS) {
@@ -374,14 +369,13 @@ final class OfferValidator {
             List<InetSocketAddress> endpoints,
             Optional<ConnectionTerms> connection,
             Optional<ApplicationSettings> settings,
-            List<String> refusals) {
+            List<Problem> refusals) {
         ApplicationProtocol protocol = application.protocol();
         RouteSet routes = routes(source, protocol, request, refusals);
         Optional<String> pattern =
                 request.paths().stream().filter(PathPrefix::isPattern).findFirst();
-        pattern.ifPresent(path -> refusals.add(source + " claims the pattern " + printable(path)
-                + ", but paths are plain prefixes; its endpoint is left out: write \""
-                + printable(PathPrefix.beforePattern(path)) + "\" there"));
+        pattern.ifPresent(path -> refusals.add(RegistryProblem.PATH_IS_PATTERN.of(
+                source, printable(path), printable(PathPrefix.beforePattern(path)))));
         Branch branch = application.branch();
         Offer.Terms terms = new Offer.Terms(
                 branch == null ? weight(application.weight()) : branch.weight(),
@@ -410,27 +404,23 @@ final class OfferValidator {
                 List.of());
     }
 
-    private static String asks(Request request, int asked, int port) {
-        if (asked != port) {
-            return " asks for port " + asked + ", which only redirects to https, and would be reached at port " + port;
-        }
-        return (request.listenPort() == null ? " gets the default port " : " asks for port ") + port;
+    private static List<Problem> redirection(int asked, int port) {
+        return asked == port ? List.of() : List.of(RegistryProblem.LISTEN_PORT_REDIRECTS.of(asked));
     }
 
     private static RouteSet whole(
-            String source, int port, ApplicationProtocol protocol, Claims rights, List<String> refusals) {
+            String source, int port, ApplicationProtocol protocol, Claims rights, List<Problem> refusals) {
         if (rights.allowsWholePort(port)) {
             return RouteSet.whole(ListenPort.of(port, protocol));
         }
-        refusals.add(source + " offers it as " + protocol.label()
-                + ", which answers for any host, and its join token allows only "
-                + listed(rights.domains()) + "; port " + port + " is not opened: "
-                + (rights.namesPorts() ? "use another port than 80 and 443" : "use a token with --ports " + port));
+        RegistryProblem code =
+                rights.namesPorts() ? RegistryProblem.WHOLE_PORT_IS_SHARED : RegistryProblem.WHOLE_PORT_NOT_IN_TOKEN;
+        refusals.add(code.of(source, protocol.label(), port, listed(rights.domains())));
         return RouteSet.NONE;
     }
 
     /** The requested hosts that it may have. */
-    private Set<String> hosts(String source, Request request, List<String> refusals) {
+    private Set<String> hosts(String source, Request request, List<Problem> refusals) {
         Set<String> hosts = new LinkedHashSet<>();
         List<String> malformed = new ArrayList<>();
         List<String> forbidden = new ArrayList<>();
@@ -452,20 +442,17 @@ final class OfferValidator {
             }
         }
         if (!malformed.isEmpty()) {
-            refusals.add(source + " claims invalid domains: " + listed(malformed));
+            refusals.add(RegistryProblem.DOMAINS_INVALID.of(source, listed(malformed)));
         }
         if (!forbidden.isEmpty()) {
-            refusals.add(source + " claims " + listed(forbidden)
-                    + ", not in allowed-domains of this load balancer; not routed");
+            refusals.add(RegistryProblem.DOMAINS_NOT_ALLOWED.of(source, listed(forbidden)));
         }
         if (!beyondToken.isEmpty()) {
-            refusals.add(source + " claims " + listed(beyondToken) + ", which its join token does not allow ("
-                    + listed(request.rights().domains()) + "); not routed");
+            refusals.add(RegistryProblem.DOMAINS_NOT_IN_TOKEN.of(
+                    source, listed(beyondToken), listed(request.rights().domains())));
         }
         if (!ofOthers.isEmpty()) {
-            refusals.add(
-                    source + " claims " + listed(ofOthers)
-                            + ", which belongs to a more specific token; not routed: join with a token that names it, or have the other token revoked");
+            refusals.add(RegistryProblem.DOMAINS_OF_OTHER_TOKEN.of(source, listed(ofOthers)));
         }
         return hosts;
     }
@@ -476,7 +463,7 @@ final class OfferValidator {
                 : host.length() <= MAX_DOMAIN_LENGTH && SpecValidator.isHost(host);
     }
 
-    private RouteSet http(String source, int port, Request request, List<String> refusals) {
+    private RouteSet http(String source, int port, Request request, List<Problem> refusals) {
         Set<String> hosts = hosts(source, request, refusals);
         SortedSet<String> paths = new TreeSet<>();
         List<String> malformed = new ArrayList<>();
@@ -489,15 +476,13 @@ final class OfferValidator {
             if (!PATH.matcher(path).matches()) {
                 malformed.add(path);
             } else if (!request.permitted() && (prefix.equals(CHALLENGES) || prefix.startsWith(CHALLENGES + "/"))) {
-                refusals.add(source + " claims " + printable(path)
-                        + ", which certificate authorities use to check domains; only static-backends of the"
-                        + " load balancer may have it");
+                refusals.add(RegistryProblem.PATH_RESERVED_FOR_ACME.of(source, printable(path)));
             } else {
                 paths.add(prefix);
             }
         }
         if (!malformed.isEmpty()) {
-            refusals.add(source + " claims invalid paths: " + listed(malformed));
+            refusals.add(RegistryProblem.PATHS_INVALID.of(source, listed(malformed)));
         }
         return RouteSet.http(port, hosts, List.copyOf(paths));
     }

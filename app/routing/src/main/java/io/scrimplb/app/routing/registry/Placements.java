@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.model.application.Route;
@@ -42,7 +43,7 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
         long number = inquiry.number();
         Application wanted = inquiry.application();
         String name = intake.name(wanted, facts);
-        Offer offer = intake.examine(member.handle(), wanted, facts);
+        Offer offer = intake.examine(member, wanted, facts);
         RouteSet routes = offer.routes();
         RegisteredApplication known = applications.applications().get(name);
         List<Offer> others = known == null
@@ -52,13 +53,12 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
                         .toList();
         Offer present = known == null ? null : known.offer(member.handle());
         if (known == null || present == null || inquiry.question() == Inquiry.Question.ADDING) {
-            List<String> obstacles = new ArrayList<>(offer.refusals());
+            List<Problem> obstacles = new ArrayList<>(offer.refusals());
             if (!others.isEmpty()
                     && others.stream()
                             .noneMatch(one -> one.protocol() == offer.protocol()
                                     && one.routes().equals(routes))) {
-                obstacles.add("there is another application named " + wanted.name()
-                        + "; choose another name, or give it the same domains and paths to share its requests");
+                obstacles.add(RegistryProblem.ADD_NAME_TAKEN.about(wanted.name()));
             }
             holder(name, offer).ifPresent(obstacles::add);
             if (wanted.host() == null
@@ -67,20 +67,22 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
                     && (member.self() ? Optional.of(InetAddress.getLoopbackAddress()) : facts.address())
                             .filter(host -> wouldListenAt(new InetSocketAddress(host, routes.port())))
                             .isPresent()) {
-                obstacles.add("the application and the load balancer cannot both have port " + routes.listenPort()
-                        + " of one machine; change one of the two");
+                obstacles.add(RegistryProblem.ADD_SAME_PORT.about(name, routes.listenPort()));
             }
             plan.policy()
                     .operator()
                     .claims()
                     .consoleDomain()
                     .filter(routes.hosts()::contains)
-                    .ifPresent(host -> obstacles.add(host + " is the domain of the console; choose another one"));
+                    .ifPresent(host -> obstacles.add(RegistryProblem.ADD_CONSOLE_DOMAIN.about(name, host)));
             if (obstacles.isEmpty() && inquiry.question() == Inquiry.Question.ADDING) {
                 return placement(number, tried(member, facts, inquiry, List.of()), false);
             }
             return new Placement(
-                    number, obstacles.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED, List.of(), obstacles);
+                    number,
+                    obstacles.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED,
+                    List.of(),
+                    obstacles.stream().map(Problem::details).toList());
         }
 
         if (present.byEndpoint().stream()
@@ -100,8 +102,9 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
                     number,
                     Placement.State.REFUSED,
                     List.of(),
-                    List.of("the load balancer cannot open port " + routes.listenPort()
-                            + "; choose another one with @PORT"));
+                    List.of(RegistryProblem.ADD_PORT_NOT_OPEN
+                            .about(name, routes.listenPort())
+                            .details()));
         }
         if (!others.isEmpty()) {
             notes.add("it shares its requests with other endpoints of that name; scrimp status lists them");
@@ -169,8 +172,8 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
     /** Many servers may announce at the same time, so only one that comes near another application is tried. */
     static boolean needsPreview(LeasedEndpoint lease, OfferIntake intake, ApplicationTable applications) {
         String name = intake.name(lease.application(), lease.facts());
-        RouteSet routes =
-                intake.examine(lease.id(), lease.application(), lease.facts()).routes();
+        RouteSet routes = intake.examine(new Source.Lease(lease), lease.application(), lease.facts())
+                .routes();
         PortUsage port = applications.claims().ports().get(routes.listenPort());
         boolean near = routes.kind() != Route.Kind.HTTP
                 || (port != null && port.hasRawClaims())
@@ -202,7 +205,7 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
     }
 
     /** Names a live application that has one of the routes, and would keep it. One that only waits for a route of {@code name} does not count. */
-    private Optional<String> holder(String name, Offer offer) {
+    private Optional<Problem> holder(String name, Offer offer) {
         RouteSet routes = offer.routes();
         boolean wholePort = routes.kind().takesWholePort();
         Set<Route> held = Set.copyOf(plan.routesOf(name));
@@ -222,15 +225,13 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
                         && !displaced
                         && !other.rank().remembered()
                         && !other.application().equals(name)) {
+                    String path = ClaimTable.common(claim.paths(), needed).stream()
+                            .findFirst()
+                            .orElse("");
                     return Optional.of(
                             wholePort
-                                    ? "port " + routes.listenPort()
-                                            + " is in use by another application; choose another one"
-                                    : "application " + other.application() + " has " + host
-                                            + ClaimTable.common(claim.paths(), needed).stream()
-                                                    .findFirst()
-                                                    .orElse("")
-                                            + " already; choose another domain or path, or remove that application");
+                                    ? RegistryProblem.ADD_PORT_TAKEN.about(name, routes.listenPort())
+                                    : RegistryProblem.ADD_ROUTE_TAKEN.about(name, other.application(), host + path));
                 }
             }
         }
@@ -255,10 +256,10 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
 
     /** What a member is told about one of its applications. */
     private List<String> refusals(MemberSource known, String application) {
-        String subject = Subject.application(application).toString();
         return plan.refusalsOf(known).stream()
-                .filter(line ->
-                        line.startsWith(subject + " ") || line.startsWith(subject + ":") || line.startsWith("member "))
+                .filter(problem -> !problem.subject().kind().equals(Subject.APPLICATION)
+                        || problem.subject().name().equals(application))
+                .map(Problem::details)
                 .toList();
     }
 }

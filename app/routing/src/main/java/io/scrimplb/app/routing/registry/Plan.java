@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.routing.registry.ProblemFinder.Finding;
 import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -35,7 +35,7 @@ public final class Plan {
     private final CertificateQuota certificateQuota;
     private final ProxySpec spec;
     private final Map<String, Claims> certificateHosts;
-    private final Map<String, Set<String>> refusals;
+    private final Map<String, Set<Problem>> refusals;
     private final RegistryStatus status;
     private final Optional<Uptime> deadline;
 
@@ -58,11 +58,10 @@ public final class Plan {
         this.time = now;
         this.applications = applications;
         Map<String, RegisteredApplication> byName = applications.applications();
-        List<ProblemFinder.Finding> findings = new ArrayList<>();
+        List<Finding> findings = new ArrayList<>();
         applications
                 .refusals()
-                .forEach((source, message) ->
-                        findings.add(new ProblemFinder.Finding(new Subject("member", source), message, source)));
+                .forEach((source, reasons) -> reasons.forEach(reason -> findings.add(new Finding(reason, source))));
         ProblemFinder.findMissingBackends(sources, applications, findings);
 
         routes = AssignedRoutes.assign(applications, policy, previous == null ? null : previous.routes);
@@ -81,7 +80,7 @@ public final class Plan {
         certificateHosts = findCertificateHosts(findings);
         ProblemFinder.findUnusedSettings(policy.operator().shared(), applications, findings);
         findings.addAll(applications.closed().findings(routes, byName, now));
-        ProblemFinder finder = new ProblemFinder(byName, now.wall());
+        ProblemFinder finder = new ProblemFinder(sources, byName, now.wall());
         List<Problem> problems = finder.find(
                 routes.assignment(), planned, findings, previous == null ? List.of() : previous.status.problems());
         refusals = finder.bySource();
@@ -125,7 +124,7 @@ public final class Plan {
     }
 
     /** Returns the reasons why a source does not get everything that it offers. */
-    List<String> refusalsOf(Source source) {
+    List<Problem> refusalsOf(Source source) {
         return List.copyOf(refusals.getOrDefault(source.handle(), Set.of()));
     }
 
@@ -166,7 +165,7 @@ public final class Plan {
         return RouteChanges.of(before.spec, spec, changed);
     }
 
-    private List<UpstreamSpec> upstreams(List<ProblemFinder.Finding> findings) {
+    private List<UpstreamSpec> upstreams(List<Finding> findings) {
         List<UpstreamSpec> upstreams = new ArrayList<>(planned.size());
         for (ApplicationPlanner.Planned result : planned) {
             if (result.upstream() != null) {
@@ -198,16 +197,12 @@ public final class Plan {
         return new RegistryStatus(members, statuses, leases, problems, ownSettings);
     }
 
-    private Map<String, Claims> findCertificateHosts(List<ProblemFinder.Finding> findings) {
+    private Map<String, Claims> findCertificateHosts(List<Finding> findings) {
         RouteAssignment assignment = routes.assignment();
         Set<String> decrypted = SpecDerivation.terminatedHosts(spec);
         assignment.withoutCertificate(certificateQuota).forEach((host, application) -> {
             if (decrypted.remove(host)) {
-                findings.add(new ProblemFinder.Finding(
-                        Subject.application(application),
-                        "no certificate is ordered for " + host
-                                + ", because members with join tokens have too many names:"
-                                + " give them separate tokens, or configure a certificate file"));
+                findings.add(new Finding(RegistryProblem.TOO_MANY_CERTIFICATE_NAMES.about(application, host)));
             }
         });
         Map<String, Claims> rights = assignment.rightsByHost();

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.routing.registry.RegistryProblem.Obstacle;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
@@ -34,7 +35,7 @@ final class PortUsage {
     private @Nullable Claimant holder;
 
     /** Why no application gets all of it. */
-    private Optional<String> reserved = Optional.empty();
+    private Optional<Obstacle> reserved = Optional.empty();
 
     PortUsage(ListenPort port, ClaimPolicy policy) {
         this.port = port;
@@ -143,7 +144,7 @@ final class PortUsage {
     }
 
     /** @param reason as {@link ReservedPorts#reason} */
-    void reserve(Optional<String> reason) {
+    void reserve(Optional<Obstacle> reason) {
         reserved = reason;
     }
 
@@ -224,9 +225,8 @@ final class PortUsage {
      * Why the port does not forward what a claim asks for.
      *
      * @param claims all claims on the host in order of priority
-     * @return the end of a sentence
      */
-    String obstacle(RouteClaim claim, String host, List<RouteClaim> claims) {
+    Obstacle obstacle(RouteClaim claim, String host, List<RouteClaim> claims) {
         if (isWithheld(claim.kind())) {
             return reserved.orElseThrow();
         }
@@ -234,23 +234,15 @@ final class PortUsage {
                 !claim.kind().takesWholePort() && forwards(Route.Kind.PASSTHROUGH, host) ? Route.Kind.PASSTHROUGH : use;
         RouteClaim sameHost = ClaimTable.first(claims, number, present);
         Claimant first = sameHost == null ? holder : sameHost.claimant();
-        String called = "port " + port;
         if (first == null) {
-            return called + " is reserved for HTTP; give it a listen-port of its own";
+            return RegistryProblem.PORT_RESERVED_FOR_HTTP.obstacle(port);
         }
-        boolean wholePort = claim.kind().takesWholePort();
-        String application = "application " + first.application();
-        return switch (present) {
-            case TCP -> called + " is forwarded as tcp for " + application;
-            case UDP -> called + " is used by " + application;
-            case PASSTHROUGH ->
-                wholePort
-                        ? called + " is used by " + application
-                        : application + " gets its TLS connections undecrypted";
-            case HTTP ->
-                wholePort
-                        ? called + " is an HTTP port in use by " + application
-                        : application + " is served there by HTTP";
-        };
+        if (present.takesWholePort() || claim.kind().takesWholePort()) {
+            return RegistryProblem.PORT_TAKEN.obstacle(
+                    port, first.application(), present == Route.Kind.PASSTHROUGH ? "TLS" : present.name());
+        }
+        return present == Route.Kind.HTTP
+                ? RegistryProblem.HOST_SERVED_BY_HTTP.obstacle(first.application())
+                : RegistryProblem.HOST_PASSED_THROUGH.obstacle(first.application());
     }
 }

@@ -16,13 +16,13 @@ import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the problems that a person has to fix, and remembers when each one was first seen. */
@@ -38,14 +38,16 @@ final class ProblemFinder {
     private static final Set<Integer> AMPLIFIERS = Set.of(53, 111, 123, 161, 389, 1900, 11211);
 
     private final Map<String, RegisteredApplication> applications;
+    private final Sources sources;
     private final Instant now;
     private final Set<Problem> found = new LinkedHashSet<>();
-    private final Map<String, Set<String>> bySource = new HashMap<>();
+    private final Map<String, Set<Problem>> bySource = new HashMap<>();
 
     private final Map<String, Integer> shownByTenant = new HashMap<>();
 
-    ProblemFinder(Map<String, RegisteredApplication> applications, Instant now) {
+    ProblemFinder(Sources sources, Map<String, RegisteredApplication> applications, Instant now) {
         this.applications = applications;
+        this.sources = sources;
         this.now = now;
     }
 
@@ -59,14 +61,13 @@ final class ProblemFinder {
         for (ApplicationPlanner.Planned result : planned) {
             result.offerFindings().forEach(this::add);
             RegisteredApplication application = result.application();
-            for (String loss : assignment.losses(application.name())) {
-                Subject subject = Subject.application(application.name());
+            for (Problem loss : assignment.losses(application.name())) {
                 boolean shown = false;
                 for (Offer offer : application.offersInUse()) {
-                    shown |= addLine(offer.source(), subject + " " + loss);
+                    shown |= tell(offer.source(), loss);
                 }
                 if (shown) {
-                    add(new Finding(subject, loss));
+                    add(new Finding(loss));
                 }
             }
         }
@@ -80,7 +81,8 @@ final class ProblemFinder {
         List<Finding> findings = new ArrayList<>();
         Subject subject = Subject.application(application.name());
         for (Offer offer : application.offers()) {
-            offer.refusals().forEach(refusal -> findings.add(new Finding(subject, refusal, offer.source())));
+            offer.refusals()
+                    .forEach(refusal -> findings.add(new Finding(refusal.withSubject(subject), offer.source())));
         }
         findings.addAll(leftOut(application));
         unserved(application).ifPresent(findings::add);
@@ -89,52 +91,63 @@ final class ProblemFinder {
     }
 
     /** What members offer and do not get, by handle. The lines are sent to the members. */
-    Map<String, Set<String>> bySource() {
+    Map<String, Set<Problem>> bySource() {
         return bySource;
     }
 
     /**
-     * A problem without a date.
+     * A problem and the source that is told about it.
      *
-     * @param source handle of the member that can fix it, null for none or several
-     * @param details sets what differs from the usual problem of the subject
+     * @param source the handle of the source that can fix the problem, or null if there is no single such source
      */
-    record Finding(
-            Subject subject, String message, @Nullable String source, UnaryOperator<Problem> details) {
-        Finding(Subject subject, String message, @Nullable String source) {
-            this(subject, message, source, UnaryOperator.identity());
+    record Finding(Problem problem, @Nullable String source) {
+        Finding(Problem problem) {
+            this(problem, null);
         }
 
-        Finding(Subject subject, String message) {
-            this(subject, message, null);
+        /** Addresses a problem to the source whose settings apply to an application. */
+        static Finding ofSettings(Problem problem, RegisteredApplication application) {
+            return new Finding(
+                    problem, application.decisiveOffer().map(Offer::source).orElse(null));
         }
+    }
+
+    /** Renders problems for the source that has caused them, one line each. */
+    static List<String> lines(Collection<Problem> problems) {
+        return problems.stream()
+                .map(problem -> problem.object() + ": " + problem.details())
+                .toList();
     }
 
     private void add(Finding finding) {
         String source = finding.source();
-        if (source != null && !addLine(source, finding.subject() + ": " + finding.message())) {
+        if (source != null && !tell(source, finding.problem())) {
             return;
         }
         if (isShown(finding) && found.size() < MAX_PROBLEMS) {
-            found.add(finding.details().apply(new Problem(finding.subject(), finding.message(), now)));
+            found.add(finding.problem().withSince(now));
         }
     }
 
     /** Whether operators see one more problem of this tenant. Its members are always told. */
     private boolean isShown(Finding finding) {
-        return Optional.ofNullable(applications.get(finding.subject().name()))
-                .filter(application -> finding.subject().kind().equals(Subject.APPLICATION) && !application.isTrusted())
-                .map(RegisteredApplication::tenant)
-                .or(() -> Optional.ofNullable(finding.source()).flatMap(LeasedEndpoint::token))
-                .filter(tenant -> !tenant.isEmpty())
-                .map(tenant -> shownByTenant.merge(tenant, 1, Integer::sum) <= MAX_PROBLEMS_PER_TENANT)
-                .orElse(true);
+        Subject subject = finding.problem().subject();
+        RegisteredApplication application = applications.get(subject.name());
+        String tenant = "";
+        if (subject.kind().equals(Subject.APPLICATION) && application != null && !application.isTrusted()) {
+            tenant = application.tenant();
+        } else if (finding.source() != null
+                && sources.get(finding.source()) instanceof Source.Lease lease
+                && !lease.facts().claims().unlimited()) {
+            tenant = LeasedEndpoint.owner(lease.facts().claims());
+        }
+        return tenant.isEmpty() || shownByTenant.merge(tenant, 1, Integer::sum) <= MAX_PROBLEMS_PER_TENANT;
     }
 
     /** @return false if the member has too many problems already; there is no limit for the operator's own file */
-    private boolean addLine(String source, String line) {
-        Set<String> ofSource = bySource.computeIfAbsent(source, member -> new LinkedHashSet<>());
-        return (ofSource.size() < MAX_PROBLEMS_PER_MEMBER || source.equals(Offer.STATIC)) && ofSource.add(line);
+    private boolean tell(String source, Problem problem) {
+        Set<Problem> ofSource = bySource.computeIfAbsent(source, member -> new LinkedHashSet<>());
+        return (ofSource.size() < MAX_PROBLEMS_PER_MEMBER || source.equals(Offer.STATIC)) && ofSource.add(problem);
     }
 
     /**
@@ -162,19 +175,14 @@ final class ProblemFinder {
                                         && member.hasTunnel()));
                 if (local && !offer.isChild() && offer.routes().kind() == Route.Kind.TCP) {
                     findings.add(new Finding(
-                            Subject.application(application.name()),
-                            "port " + offer.routes().listenPort() + " is open to all, and at " + offer.source()
-                                    + " they seem to be local users, whom a database may trust: set the filter allow,"
-                                    + " to [\"0.0.0.0/0\", \"::/0\"] if it is meant to be public",
+                            RegistryProblem.PORT_OPEN_TO_ALL.about(
+                                    application.name(), offer.routes().listenPort(), offer.source()),
                             offer.source()));
                 } else if (mayAmplify(offer)) {
                     findings.add(new Finding(
-                            Subject.application(application.name()),
-                            "port " + offer.routes().listenPort()
-                                    + " is open to all, so attackers can aim its answers at others by forging the sender: set the filter allow,"
-                                    + " to [\"0.0.0.0/0\", \"::/0\"] if it is meant to be public",
-                            offer.source(),
-                            Problem::warning));
+                            RegistryProblem.UDP_PORT_MAY_AMPLIFY.about(
+                                    application.name(), offer.routes().listenPort()),
+                            offer.source()));
                 }
             }
         }
@@ -192,51 +200,42 @@ final class ProblemFinder {
         ApplicationProtocol protocol = application.protocol();
         List<Finding> findings = new ArrayList<>();
         for (Offer offer : application.offers()) {
-            String why = null;
+            Problem why = null;
             if (application.isExcluded(offer)) {
-                why = " is left out, because the application belongs to "
-                        + (application.isTrusted()
-                                ? "the operator"
-                                : "the tenant " + OfferValidator.printable(application.tenant()))
-                        + " at domains or ports that this token does not name: give the application a name and domains of its own,"
-                        + " or join with a token that names them all";
+                String owner = application.isTrusted()
+                        ? "the operator"
+                        : "the tenant " + OfferValidator.printable(application.tenant());
+                why = RegistryProblem.APPLICATION_OF_OTHER_OWNER.about(application.name(), offer.source(), owner);
             } else if (application.isKeptOut(offer)) {
-                why = " is left out, because " + filterConflict(application, offer) + wayIn(application, offer);
+                why = keptOut(application, offer);
             } else if (protocol != null && offer.usable() && !application.isInUse(offer)) {
-                why = " offers it as " + offer.protocol().label() + " while it is in use as " + protocol.label()
-                        + "; that endpoint is left out: give it the same protocol everywhere";
+                why = RegistryProblem.PROTOCOLS_DIFFER.about(
+                        application.name(), offer.source(), offer.protocol().label(), protocol.label());
             }
             if (why != null) {
-                findings.add(
-                        new Finding(Subject.application(application.name()), offer.source() + why, offer.source()));
+                findings.add(new Finding(why, offer.source()));
             }
         }
         return findings;
     }
 
-    /** Returns a hint that names the command with which the operator can admit an offer that is being kept out. */
-    private static String wayIn(RegisteredApplication application, Offer offer) {
+    /** Explains why an offer may not replace a protected one, and with which command the operator can admit it. */
+    private static Problem keptOut(RegisteredApplication application, Offer offer) {
+        RegistryProblem reason = application
+                .newerProtection(offer)
+                .map(newer -> newer.hasObservedTime()
+                        ? RegistryProblem.CONTAINER_IS_OLDER
+                        : RegistryProblem.CONTAINER_SEEMS_OLDER)
+                .orElse(RegistryProblem.PROTECTION_DIFFERS);
         ApplicationVersion version = offer.terms().version();
         // No promotion overrules the filters of a static backend.
-        boolean overruled = application.decisiveOffer().filter(Offer::isStatic).isPresent();
-        return !overruled
-                        && !version.equals(ApplicationVersion.NONE)
-                        && application.plan().keepsWaiting(version)
-                ? "To put the filters of this version in force, run 'scrimp promote " + application.name() + " "
-                        + version + "'"
-                : "If the protected backends are gone for good, run 'scrimp remove " + application.name() + "'";
-    }
-
-    private static String filterConflict(RegisteredApplication application, Offer offer) {
-        Optional<ContainerProtection> newer = application.newerProtection(offer);
-        if (newer.isEmpty()) {
-            return "its filters differ from those that protect the application:"
-                    + " give it the same filters, or another application name. ";
-        }
-        return "its container is older than the one that protects the application, and has other filters:"
-                + " start the newer container, or "
-                + (newer.get().hasObservedTime() ? "" : "make sure that the machine's clock is right and then ")
-                + "create this one again. ";
+        boolean promotable = application.decisiveOffer().filter(Offer::isStatic).isEmpty()
+                && !version.equals(ApplicationVersion.NONE)
+                && application.plan().keepsWaiting(version);
+        Problem problem = promotable
+                ? RegistryProblem.PROTECTED_UNTIL_PROMOTED.about(application.name(), version)
+                : RegistryProblem.PROTECTED_UNTIL_REMOVED.about(application.name());
+        return problem.withCause(reason.about(application.name(), offer.source()));
     }
 
     /** An application whose versions are all rolled back, or wait for one that only other load balancers reach. */
@@ -245,10 +244,8 @@ final class ProblemFinder {
         if (!plan.isBlocked()) {
             return Optional.empty();
         }
-        return Optional.of(new Finding(
-                Subject.application(application.name()),
-                "no version may serve, so its clients get 503: start a version that may, or promote one; "
-                        + plan.versions().get(0).sentence()));
+        return Optional.of(new Finding(RegistryProblem.NO_VERSION_MAY_SERVE.about(
+                application.name(), plan.versions().get(0).sentence())));
     }
 
     /** Offers with other settings than those in force. */
@@ -265,31 +262,30 @@ final class ProblemFinder {
             List<String> differences = offer.terms().differences(inForce);
             if (!FilterHolders.admits(decisive.get(), offer)) {
                 findings.add(new Finding(
-                        Subject.application(application.name()),
-                        called(offer) + " is left out, because its filters differ from those of "
-                                + called(decisive.get())
-                                + ", which are in force: give both the same filters, or give one of them another application name",
+                        RegistryProblem.FILTERS_DIFFER.about(
+                                application.name(),
+                                offer.source(),
+                                endpointSuffix(offer),
+                                decisive.get().source(),
+                                endpointSuffix(decisive.get())),
                         offer.source()));
             } else if (!differences.isEmpty() && offer.answers()) {
                 findings.add(new Finding(
-                        Subject.application(application.name()),
-                        offer.source() + " asks for another " + String.join(", ", differences) + " than "
-                                + decisive.get().source() + ", whose settings are used for the whole application"
-                                + ": give it the same settings everywhere",
-                        offer.source(),
-                        Problem::warning));
+                        RegistryProblem.SETTINGS_DIFFER.about(
+                                application.name(),
+                                offer.source(),
+                                String.join(", ", differences),
+                                decisive.get().source()),
+                        offer.source()));
             }
         }
         return findings;
     }
 
-    /**
-     * Names an offer in a message. The endpoint name is included, because one backend may offer several containers or
-     * addresses.
-     */
-    private static String called(Offer offer) {
+    /** Names the endpoint of an offer after its source, which may offer several containers or addresses. */
+    private static String endpointSuffix(Offer offer) {
         String endpoint = offer.terms().endpointName();
-        return offer.source() + (endpoint.isEmpty() ? "" : " (" + endpoint + ")");
+        return endpoint.isEmpty() ? "" : " (" + endpoint + ")";
     }
 
     /** Reports the backends that have left without saying goodbye and whose applications nobody else offers. */
@@ -308,14 +304,9 @@ final class ProblemFinder {
                         ? endpoints.areInTunnel()
                         : applications.unreachable().keySet().containsAll(checked);
                 findings.add(new Finding(
-                        new Subject("backend", name),
                         unreachable
-                                ? "left the cluster without saying goodbye, and its applications cannot be reached: check"
-                                        + " whether that host runs, and start Scrimp there"
-                                : "left the cluster without saying goodbye; its applications are served as long as they"
-                                        + " answer: start its backend process again",
-                        null,
-                        problem -> problem.called(Problem.AWAY, name + " is gone")));
+                                ? RegistryProblem.BACKEND_UNREACHABLE.about(name)
+                                : RegistryProblem.BACKEND_MISSING.about(name)));
             }
         }
     }
@@ -332,10 +323,7 @@ final class ProblemFinder {
                     && !hasOwnSettings(shared, name, plain)
                     && !applications.applications().containsKey(plain)) {
                 findings.add(new Finding(
-                        Subject.application(name),
-                        "is served without the settings of applications/" + plain + ", because the name " + plain
-                                + " is the operator's: if they are meant for this tenant, "
-                                + ApplicationNames.howToGive(name)));
+                        RegistryProblem.SETTINGS_NOT_FOR_TENANT.about(name, plain, ApplicationNames.ownerOf(name))));
             }
         }
     }

@@ -1,8 +1,9 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.ApplicationSettings;
-import io.scrimplb.app.core.process.Subject;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.PlainHttp;
+import io.scrimplb.app.routing.registry.ProblemFinder.Finding;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.PassthroughSpec;
@@ -32,7 +33,7 @@ final class RedirectPortRoutes {
     private final ListenerTlsPolicy tls;
     private final RouteAssignment assignment;
     private final Map<String, RegisteredApplication> applications;
-    private final List<ProblemFinder.Finding> findings;
+    private final List<Finding> findings;
 
     /** The routes so far, and the paths that they have on each host. */
     private final List<RouteSpec> routes = new ArrayList<>();
@@ -44,7 +45,7 @@ final class RedirectPortRoutes {
             RegistryPolicy policy,
             RouteAssignment assignment,
             Map<String, RegisteredApplication> applications,
-            List<ProblemFinder.Finding> findings) {
+            List<Finding> findings) {
         this.policy = policy;
         this.tls = policy.claims().tls();
         this.assignment = assignment;
@@ -99,10 +100,11 @@ final class RedirectPortRoutes {
         elsewhere.removeAll(wanted);
         // A default is not meant for those that cannot have it.
         if (!asks(Optional.of(policy.claims().defaults().settings().filters()))) {
-            String reason = redirects
-                    ? "it is not served at port " + tls.httpsPort() + ": remove its listen-port"
-                    : "no port redirects to https: set https-redirect-port on the load balancer";
-            elsewhere.forEach(name -> report(name, "has no effect, because " + reason));
+
+            elsewhere.forEach(name -> report(
+                    redirects
+                            ? RegistryProblem.PLAIN_HTTP_ON_OTHER_PORT.about(name, tls.httpsPort())
+                            : RegistryProblem.PLAIN_HTTP_WITHOUT_REDIRECT.about(name)));
         }
         return wanted;
     }
@@ -129,28 +131,17 @@ final class RedirectPortRoutes {
                     .toList();
             if (!rights(name).allMatch(rights -> rights.allowsPort(port))) {
                 hosts.clear();
-                report(
-                        name,
-                        "needs port " + port + ", which its join token does not allow; clients are redirected to"
-                                + " https: use a token with that port");
+                report(RegistryProblem.PLAIN_HTTP_NOT_IN_TOKEN.about(name, port));
             } else if (!policy.claims().allowsPort(port)) {
                 hosts.clear();
-                report(
-                        name,
-                        "needs port " + port + ", which is not in allowed-listen-ports of this load balancer;"
-                                + " clients are redirected to https");
+                report(RegistryProblem.PLAIN_HTTP_NOT_ALLOWED.about(name, port));
             } else if (AuthBinding.usesOperatorsLogin(
                     policy, name, application(name).lastFilters().orElse(List.of()), hosts)) {
                 hosts.clear();
-                report(
-                        name,
-                        "would show a login or password of the operator in clear text; clients are redirected to https: remove it");
+                report(RegistryProblem.PLAIN_HTTP_EXPOSES_LOGIN.about(name));
             } else if (!shared.isEmpty()) {
                 shared.forEach(hosts::remove);
-                report(
-                        name,
-                        "does not hold for " + OfferValidator.listed(shared) + ", where another owner has an"
-                                + " application too; clients are redirected to https: use a domain of its own");
+                report(RegistryProblem.PLAIN_HTTP_ON_SHARED_HOST.about(name, OfferValidator.listed(shared)));
             }
         }
         return exempt;
@@ -222,12 +213,7 @@ final class RedirectPortRoutes {
         return Objects.requireNonNull(applications.get(name));
     }
 
-    private void report(String name, String text) {
-        Subject subject = Subject.application(name);
-        String message = "plain-http " + text;
-        findings.add(application(name)
-                .decisiveOffer()
-                .map(offer -> new ProblemFinder.Finding(subject, message, offer.source()))
-                .orElseGet(() -> new ProblemFinder.Finding(subject, message)));
+    private void report(Problem problem) {
+        findings.add(Finding.ofSettings(problem, application(problem.subject().name())));
     }
 }

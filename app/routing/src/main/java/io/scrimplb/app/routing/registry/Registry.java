@@ -2,7 +2,6 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.certificates.TlsMaterial;
 import io.scrimplb.app.core.process.ClockSteps;
-import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.Announcement;
@@ -490,6 +489,11 @@ public final class Registry {
                 .collect(Collectors.toMap(known -> known.member().id(), Source::handle));
     }
 
+    /** Returns the machine names of the members, by handle. Away members are included. */
+    public Map<String, String> machineNames() {
+        return sources().members().collect(Collectors.toMap(Source::handle, MemberSource::name));
+    }
+
     /** Number of applications, remembered ones included. */
     public int applicationCount() {
         return applications().applications().size();
@@ -518,11 +522,6 @@ public final class Registry {
         return plan().served();
     }
 
-    /** Problems that a person has to fix. */
-    public List<Problem> problems() {
-        return status().problems();
-    }
-
     /**
      * What backends offer and do not get, to be sent to them.
      *
@@ -531,7 +530,8 @@ public final class Registry {
     public Map<String, List<String>> refusals() {
         return sources().present().stream()
                 .filter(known -> known.announcement() != null)
-                .collect(Collectors.toMap(known -> known.member().id(), plan()::refusalsOf));
+                .collect(Collectors.toMap(
+                        known -> known.member().id(), known -> ProblemFinder.lines(plan().refusalsOf(known))));
     }
 
     public RegistryStatus status() {

@@ -1,33 +1,32 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.routing.registry.RegistryProblem.Obstacle;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 
 /** Keeps applications from ports that the load balancer needs itself: those of its name server, and the UDP ports of HTTP/3. */
 record ReservedPorts(ClaimTable claims, RegistryPolicy policy) {
-    /** Why no application may have all of a port, as the end of a sentence. The use of the TCP ports has to be settled. */
-    Optional<String> reason(ListenPort port) {
+    /** Why no application may have all of a port. The use of the TCP ports has to be settled. */
+    Optional<Obstacle> reason(ListenPort port) {
         if (policy.forwarding()
                 .nameServer()
                 .filter(server -> overlaps(server, port))
                 .isPresent()) {
-            return Optional.of(
-                    "the name server of this load balancer has that port (dns.address); use another listen-port");
+            return Optional.of(RegistryProblem.PORT_RESERVED_FOR_DNS.obstacle());
         }
         PortUsage tcp = claims.ports().get(ListenPort.tcp(port.number()));
         boolean https = port.number() == policy.claims().defaultListenPort()
                 ? tls().terminates(port.number())
                 : tcp != null && tcp.isInUse() && tcp.speaksTls();
         return port.udp() && tls().http3() && https
-                ? Optional.of(
-                        "HTTP/3 has the UDP port of each https listener; use another listen-port, or turn off http3")
+                ? Optional.of(RegistryProblem.PORT_RESERVED_FOR_HTTP3.obstacle())
                 : Optional.empty();
     }
 
     /** Why a tenant may not open an https listener: it would take the UDP port from somebody with a better right to it. */
-    Optional<String> refusal(RouteClaim claim) {
+    Optional<Obstacle> refusal(RouteClaim claim) {
         if (!tls().http3()
                 || claim.port() == policy.claims().defaultListenPort()
                 || !(claim.kind() == Route.Kind.PASSTHROUGH || tls().terminates(claim.port()))) {
@@ -40,8 +39,7 @@ record ReservedPorts(ClaimTable claims, RegistryPolicy policy) {
                         || (other.rights().namesPorts()
                                 && !claim.claimant().rights().namesPorts()))
                 .findFirst()
-                .map(other -> "application " + other.application()
-                        + " has the UDP port, which HTTP/3 would need; use another listen-port");
+                .map(other -> RegistryProblem.PORT_NEEDED_FOR_HTTP3.obstacle(other.application()));
     }
 
     private boolean overlaps(InetSocketAddress bound, ListenPort port) {

@@ -1,7 +1,9 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.RoutingHints;
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.routing.registry.RegistryProblem.Obstacle;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.PassthroughSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
@@ -40,8 +42,6 @@ final class RouteAssignment {
     static final String CLOSED_TLS = "scrimp:closed-tls";
 
     private static final List<String> ROOT = List.of("/");
-    private static final String JUST_STARTED =
-            "this load balancer has just started and first waits for backends with the cluster-secret";
 
     private final ClaimTable claims;
     private final boolean limitedWait;
@@ -53,9 +53,9 @@ final class RouteAssignment {
     private final SortedMap<Integer, List<RouteSpec>> routesByPort = new TreeMap<>();
     private final List<PassthroughSpec> passthroughs = new ArrayList<>();
     /** Claims that an application did not get, by application and reason. */
-    private final Map<String, Map<String, Loss>> losses = new HashMap<>();
+    private final Map<String, Map<Obstacle, Loss>> losses = new HashMap<>();
     /** Reasons why members with join tokens do not get a claim; filled on demand. */
-    private final Map<ClaimOnHost, Optional<String>> refusals = new HashMap<>();
+    private final Map<ClaimOnHost, Optional<Obstacle>> refusals = new HashMap<>();
 
     /** The first closed path on each host, by application. */
     private final Map<String, List<Route>> closedRoutes = new HashMap<>();
@@ -183,16 +183,17 @@ final class RouteAssignment {
         return !closedRoutes.isEmpty();
     }
 
-    /** What an application claims and does not get, one line for each reason. */
-    List<String> losses(String application) {
+    /** What an application claims and does not get, one problem for each reason. */
+    List<Problem> losses(String application) {
         if (!losses.containsKey(application)) {
             return List.of();
         }
-        List<String> lines = new ArrayList<>();
-        losses.getOrDefault(application, Map.of())
-                .forEach((obstacle, loss) -> lines.add("claims " + loss.first
-                        + (loss.count > 1 ? " and " + (loss.count - 1) + " more" : "") + ", but " + obstacle));
-        return lines;
+        List<Problem> problems = new ArrayList<>();
+        losses.get(application).forEach((obstacle, loss) -> {
+            String routes = loss.first + (loss.count > 1 ? " and " + (loss.count - 1) + " more" : "");
+            problems.add(obstacle.toProblem(application, routes));
+        });
+        return problems;
     }
 
     /**
@@ -357,7 +358,7 @@ final class RouteAssignment {
             return List.of();
         }
         List<String> free = holders.isEmpty() ? claim.paths() : free(host, claim, holders);
-        Optional<String> refusal = free.isEmpty() ? Optional.empty() : refusal(host, claim);
+        Optional<Obstacle> refusal = free.isEmpty() ? Optional.empty() : refusal(host, claim);
         if (refusal.isPresent()) {
             lose(host, claim, free, refusal.get());
             return List.of();
@@ -383,13 +384,7 @@ final class RouteAssignment {
                     && !key.equals(new ClosedPaths.Key(claim.claimant()))) {
                 List<String> closed = ClaimTable.common(open, other.paths());
                 if (!closed.isEmpty()) {
-                    lose(
-                            host,
-                            claim,
-                            closed,
-                            "it is kept for the protected application " + key.name()
-                                    + ": use another domain or path, or run 'scrimp remove " + key.name()
-                                    + "' if that one is gone");
+                    lose(host, claim, closed, RegistryProblem.ROUTE_PROTECTED.obstacle(key.name()));
                     open = ClaimTable.without(open, closed);
                 }
             }
@@ -409,8 +404,7 @@ final class RouteAssignment {
                         host,
                         claim,
                         List.of(path),
-                        "application " + holder + " claimed it first"
-                                + howToJoin(claim, holder, ": give one of them another domain, path or port"));
+                        namesake(claim, holder).orElse(RegistryProblem.ROUTE_TAKEN.obstacle(holder)));
             }
         }
         return free.size() == claim.paths().size() ? claim.paths() : free;
@@ -457,27 +451,27 @@ final class RouteAssignment {
         }
     }
 
-    private void lose(String host, RouteClaim claim, List<String> paths, String obstacle) {
+    private void lose(String host, RouteClaim claim, List<String> paths, Obstacle obstacle) {
         if (claim.claimant().rank().remembered()) {
             return;
         }
         losses.computeIfAbsent(claim.claimant().application(), name -> new LinkedHashMap<>())
                         .computeIfAbsent(
-                                obstacle, text -> new Loss(new Route(claim.kind(), claim.port(), host, paths.get(0))))
+                                obstacle, first -> new Loss(new Route(claim.kind(), claim.port(), host, paths.get(0))))
                         .count +=
                 paths.size();
     }
 
     /** Why an application may not have a claim; empty if it may. Except on the host of the console, only tenants are refused. */
-    private Optional<String> refusal(String host, RouteClaim claim) {
+    private Optional<Obstacle> refusal(String host, RouteClaim claim) {
         if (console.isPresent() && console.get().equals(host)) {
-            return Optional.of("that is the domain of the console; use another one");
+            return Optional.of(RegistryProblem.ROUTE_OF_CONSOLE.obstacle());
         }
         if (!claim.claimant().rank().limited()) {
             return Optional.empty();
         }
         ClaimOnHost key = new ClaimOnHost(host, claim);
-        Optional<String> known = refusals.get(key);
+        Optional<Obstacle> known = refusals.get(key);
         if (known == null) {
             known = findRefusal(host, claim);
             refusals.put(key, known);
@@ -485,15 +479,15 @@ final class RouteAssignment {
         return known;
     }
 
-    private Optional<String> findRefusal(String host, RouteClaim claim) {
+    private Optional<Obstacle> findRefusal(String host, RouteClaim claim) {
         if (limitedWait && !claim.claimant().rank().closed()) {
-            return Optional.of(JUST_STARTED);
+            return Optional.of(RegistryProblem.ROUTE_WAITS_FOR_STARTUP.obstacle());
         }
         if (claim.kind().takesWholePort()) {
             // The first claimant gets the port.
             return Optional.empty();
         }
-        Optional<String> reserved = logins.refusal(host, claim).or(() -> reservedPorts.refusal(claim));
+        Optional<Obstacle> reserved = logins.refusal(host, claim).or(() -> reservedPorts.refusal(claim));
         if (reserved.isPresent()) {
             return reserved;
         }
@@ -501,19 +495,16 @@ final class RouteAssignment {
             for (RouteClaim other :
                     above.startsWith("*") ? wildcards.getOrDefault(above, List.of()) : claims.at(above)) {
                 if (logins.intrudes(claim, other)) {
-                    return Optional.of("application " + other.claimant().application()
-                            + " needs that path for a login; use another one");
+                    return Optional.of(RegistryProblem.ROUTE_OF_LOGIN.obstacle(
+                            other.claimant().application()));
                 }
                 if (yields(claim, host, other, above)) {
                     String holder = other.claimant().application();
-                    return Optional.of("application " + holder
-                            + (other.claimant().rank().limited() ? " of another tenant" : " of the operator") + " has "
-                            + new Route(
-                                    other.kind(),
-                                    other.port(),
-                                    above,
-                                    other.paths().get(0))
-                            + howToJoin(claim, holder, "; to share the host, join with a token that names " + host));
+                    String owner = other.claimant().rank().limited() ? "another tenant" : "the operator";
+                    Route route = new Route(
+                            other.kind(), other.port(), above, other.paths().get(0));
+                    return Optional.of(namesake(claim, holder)
+                            .orElse(RegistryProblem.HOST_OF_OTHER_OWNER.obstacle(holder, owner, route, host)));
                 }
             }
         }
@@ -536,12 +527,11 @@ final class RouteAssignment {
     }
 
     /** Advice for a tenant that offers an application with the same name as the operator's. */
-    private static String howToJoin(RouteClaim claim, String holder, String otherwise) {
+    private static Optional<Obstacle> namesake(RouteClaim claim, String holder) {
         String name = claim.claimant().application();
         return UpstreamSpec.localName(name).equals(holder)
-                ? "; the name " + holder + " is the operator's: to serve that application, an operator has to "
-                        + ApplicationNames.howToGive(name)
-                : otherwise;
+                ? Optional.of(RegistryProblem.NAME_OF_OPERATOR.obstacle(holder, ApplicationNames.ownerOf(name)))
+                : Optional.empty();
     }
 
     /** The host, the wildcards that cover it, and {@code *}. */
@@ -557,5 +547,34 @@ final class RouteAssignment {
         }
         hosts.add(Claims.ANY_DOMAIN);
         return hosts;
+    }
+
+    /** Finds the routes that a port had before, while its new ones are made in the order of their hosts. */
+    private static final class EarlierRoutes {
+
+        private final String listener;
+        private final List<RouteSpec> routes;
+        private int next;
+
+        EarlierRoutes(int port, List<RouteSpec> routes) {
+            this.listener = Integer.toString(port);
+            this.routes = routes;
+        }
+
+        /** The earlier route if it is equal, else a new one. */
+        RouteSpec route(String host, List<String> paths, String application) {
+            while (next < routes.size()) {
+                RouteSpec old = routes.get(next);
+                boolean sameHost = old.host().equals(host);
+                if (!sameHost && old.host().compareTo(host) > 0) {
+                    break;
+                }
+                next++;
+                if (sameHost && old.upstream().equals(application) && Objects.equals(old.pathPrefixes(), paths)) {
+                    return old;
+                }
+            }
+            return new RouteSpec(listener, host, paths, application);
+        }
     }
 }

@@ -3,8 +3,8 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.core.certificates.TlsMaterial;
 import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.core.process.Problem;
-import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.routing.registry.ProblemFinder.Finding;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.CertificateSpec;
@@ -60,11 +60,7 @@ final class SpecDerivation {
     private final List<RouteSpec> routes = new ArrayList<>();
 
     /** Derives the listeners and the routes. The upstreams depend on them, and are passed to {@link #derive}. */
-    SpecDerivation(
-            RegistryPolicy policy,
-            AssignedRoutes assigned,
-            ApplicationTable table,
-            List<ProblemFinder.Finding> findings) {
+    SpecDerivation(RegistryPolicy policy, AssignedRoutes assigned, ApplicationTable table, List<Finding> findings) {
         this.policy = policy;
         this.assigned = assigned;
         this.assignment = assigned.assignment();
@@ -107,7 +103,7 @@ final class SpecDerivation {
             List<UpstreamSpec> upstreams,
             Map<String, RegisteredApplication> applications,
             TlsMaterial material,
-            List<ProblemFinder.Finding> findings) {
+            List<Finding> findings) {
         ListenerTlsPolicy tls = policy.claims().tls();
         RegistryPolicy.Forwarding forwarding = policy.forwarding();
         if (!forwarding.logins().isEmpty()
@@ -119,8 +115,7 @@ final class SpecDerivation {
             upstreams.addAll(CLOSED);
         }
         if (tls.http3() && encryptedListeners(listeners.values()).isEmpty()) {
-            findings.add(new ProblemFinder.Finding(
-                    new Subject("http3", ""), "is not served, because it needs HTTPS: " + howToGetHttps()));
+            findings.add(new Finding(RegistryProblem.HTTP3_NEEDS_HTTPS.of().withCause(whyHttpsIsOff())));
         }
         List<CertificateSpec> certificates = certificates(material, findings);
         return new ProxySpec(
@@ -136,7 +131,7 @@ final class SpecDerivation {
     }
 
     /** Of the filters for all applications, only those that keep networks out apply to the console. */
-    private void addConsole(List<UpstreamSpec> upstreams, List<ProblemFinder.Finding> findings) {
+    private void addConsole(List<UpstreamSpec> upstreams, List<Finding> findings) {
         ClaimPolicy claims = policy.claims();
         if (claims.servesConsole()) {
             upstreams.add(UpstreamSpec.local(
@@ -147,16 +142,15 @@ final class SpecDerivation {
                             .toArray(FilterSpec[]::new)));
         } else {
             claims.consoleDomain()
-                    .ifPresent(domain -> findings.add(new ProblemFinder.Finding(
-                            new Subject("console", ""),
-                            "is not served at " + domain + ", because it needs HTTPS: " + howToGetHttps())));
+                    .ifPresent(domain -> findings.add(new Finding(
+                            RegistryProblem.CONSOLE_NEEDS_HTTPS.of(domain).withCause(whyHttpsIsOff()))));
         }
     }
 
-    private String howToGetHttps() {
+    private Problem whyHttpsIsOff() {
         return policy.claims().tls().on()
-                ? "take port " + policy.claims().defaultListenPort() + " out of plain-ports"
-                : "turn on acme, or set certificates";
+                ? RegistryProblem.HTTPS_PORT_IS_PLAIN.of(policy.claims().defaultListenPort())
+                : RegistryProblem.HTTPS_NOT_CONFIGURED.of();
     }
 
     private void open(int port, Map<ListenPort, PortUsage> ports) {
@@ -169,7 +163,7 @@ final class SpecDerivation {
     }
 
     /** The known certificates, or a self-signed one if there is none. */
-    private List<CertificateSpec> certificates(TlsMaterial material, List<ProblemFinder.Finding> findings) {
+    private List<CertificateSpec> certificates(TlsMaterial material, List<Finding> findings) {
 
         Set<String> encrypted = encryptedListeners(listeners.values());
         if (encrypted.isEmpty() || !material.certificates().isEmpty()) {
@@ -179,17 +173,14 @@ final class SpecDerivation {
                 .map(RouteSpec::listener)
                 .filter(encrypted::contains)
                 .distinct()
-                .forEach(listener -> findings.add(new ProblemFinder.Finding(
-                        new Subject("listener", listener),
+                .forEach(listener -> findings.add(new Finding(
                         policy.claims().tls().on()
-                                ? "no certificate can be used yet, so clients get a self-signed one; see certificates"
-                                        + " in the status"
-                                : "no certificate is configured, so clients get a self-signed one: set"
-                                        + " tls-chain-location and tls-key-location, or acme, or put the port into"
-                                        + " plain-ports",
-                        null,
-                        problem -> problem.called(
-                                Problem.SELF_SIGNED + " " + listener, "There is no certificate for HTTPS yet"))));
+                                ? RegistryProblem.CERTIFICATE_NOT_READY
+                                        .about(listener)
+                                        .withKey(listener)
+                                : RegistryProblem.CERTIFICATE_NOT_CONFIGURED
+                                        .about(listener)
+                                        .withKey(listener))));
         return List.of(material.fallback().get());
     }
 

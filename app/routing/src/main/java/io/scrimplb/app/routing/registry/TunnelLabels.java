@@ -20,6 +20,13 @@ public final class TunnelLabels {
 
     private List<UpstreamSpec> followed = List.of();
 
+    private Map<String, String> machines = Map.of();
+
+    /** Sets the machine names, by handle, for the next call of {@link #follow}. */
+    public void setMachineNames(Map<String, String> names) {
+        machines = names;
+    }
+
     /** Takes a spec before the proxy gets it. One call at a time. */
     public void follow(ProxySpec spec) {
         Difference<UpstreamSpec> changed = Difference.by(UpstreamSpec::name, followed, spec.upstreams());
@@ -39,7 +46,9 @@ public final class TunnelLabels {
                     next.put(
                             address,
                             EndpointLabels.of(
-                                    MemberSource.nameIn(endpoint.member()), address, plain ? "" : endpoint.name()));
+                                    machines.getOrDefault(endpoint.member(), endpoint.member()),
+                                    address,
+                                    plain ? "" : endpoint.name()));
                 }
             }
         }

@@ -86,7 +86,7 @@ class ControlLoopTest {
             }
 
             @Override
-            public void handlesKnown(Map<String, String> handles) {
+            public void handlesKnown(Map<String, String> handles, Map<String, String> machineNames) {
                 known = Set.copyOf(handles.values());
             }
 
@@ -212,7 +212,8 @@ class ControlLoopTest {
                 backend(1), announcement(1, open).receivedAt(remoteNow.toEpochMilli(), now.toEpochMilli()), FACTS);
 
         await().until(() -> !endpointsInForce().isEmpty()
-                || loop.status().problems().toString().contains("is left out"));
+                || loop.status().problems().stream()
+                        .anyMatch(problem -> problem.message().contains("is left out")));
         assertThat(endpointsInForce()).hasSize(served ? 1 : 0);
     }
 

@@ -199,7 +199,7 @@ class ApplicationOwnersTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("the name blog is the operator's", "set \"owner\": \"" + HOST + "\" in applications/blog");
+                .contains("that name belongs to the operator", "set \"owner\": \"" + HOST + "\" in applications/blog");
 
         cluster.decide("applications", "blog", "{'owner':'" + HOST + "'," + PASSWORD + "}");
 
@@ -246,7 +246,9 @@ class ApplicationOwnersTest {
         assertThat(cluster.registry.refusals().get(cluster.member("guest").id()))
                 .singleElement()
                 .asString()
-                .contains("the name blog is the operator's", "set \"owner\": \"" + HOST + "\" in applications/blog");
+                .contains(
+                        "the operator's application blog has priority",
+                        "set \"owner\": \"" + HOST + "\" in applications/blog");
     }
 
     @Test
@@ -306,7 +308,7 @@ class ApplicationOwnersTest {
         cluster.limited("db", withPort(8500, HOST), tcp("db", 8500)).limited("web", OWNER, tcp("mail", 8501));
 
         assertThat(cluster.listeners()).containsExactly("8080 Http", "8500 Tcp");
-        assertThat(cluster.problems()).singleElement().asString().endsWith("use a token with --ports 8501");
+        assertThat(cluster.problems()).singleElement().asString().endsWith("Use a token with --ports 8501.");
     }
 
     @ParameterizedTest

@@ -192,7 +192,7 @@ final class RegistryApplicationSettingsTest {
         with(new ListenerTlsPolicy(true, Set.of(), OptionalInt.empty(), 443, true, false), SharedConfig.EMPTY)
                 .backend("web", app("old", "a.test", "/", PLAIN));
 
-        assertThat(problems("plain-http")).singleElement().asString().contains("set https-redirect-port");
+        assertThat(problems("plain-http")).singleElement().asString().contains("Set https-redirect-port");
     }
 
     private EndpointTimeouts timeoutsAt(String host) {

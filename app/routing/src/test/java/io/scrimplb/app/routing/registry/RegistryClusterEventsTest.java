@@ -238,7 +238,7 @@ class RegistryClusterEventsTest {
         cluster.pass(MemberSource.MISSING_AFTER);
         assertThat(cluster.problems())
                 .hasSize(2)
-                .allMatch(problem -> problem.contains("its applications are served as long as they answer"));
+                .allMatch(problem -> problem.contains("Its applications are served as long as they answer"));
         cluster.joinBackends("web1", "web2");
         assertThat(cluster.problems()).isEmpty();
     }
@@ -264,7 +264,7 @@ class RegistryClusterEventsTest {
         next.view(cluster.currentView());
         assertThat(next.settled()).as("the same runs of the same processes").isTrue();
         assertThat(TestCluster.endpoints(next, "blog")).containsExactly("web1", "web2");
-        assertThat(next.problems()).isEmpty();
+        assertThat(next.status().problems()).isEmpty();
     }
 
     @Test
@@ -340,9 +340,9 @@ class RegistryClusterEventsTest {
     @Test
     void aProblemKeepsItsFirstDate() {
         cluster.backend("web3", TestCluster.httpAt(22, "ssh"));
-        Problem first = cluster.registry.problems().get(0);
+        Problem first = cluster.registry.status().problems().get(0);
         cluster.pass(Duration.ofMinutes(1));
         cluster.joinBackends("web4");
-        assertThat(cluster.registry.problems()).containsExactly(first);
+        assertThat(cluster.registry.status().problems()).containsExactly(first);
     }
 }

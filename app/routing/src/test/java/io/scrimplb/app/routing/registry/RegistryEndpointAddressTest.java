@@ -177,7 +177,7 @@ class RegistryEndpointAddressTest {
         assertThat(address("blog")).isEqualTo("10.0.0.66");
 
         cluster.announceAt("web", TOKEN, "10.0.0.7", http("blog", "a.test"));
-        assertRefused("connects from 10.0.0.66 and its join token does not name that address (--addresses)");
+        assertRefused("connects from 10.0.0.66, and its join token does not name the announced address");
     }
 
     @Test
@@ -218,12 +218,12 @@ class RegistryEndpointAddressTest {
         String other = cluster.member("lb2").address().getAddress().getHostAddress();
         cluster.backendAt("evil", other);
         cluster.limited("evil", TOKEN, http("blog", "a.test"));
-        assertRefused("where another load balancer is");
+        assertRefused("belongs to another load balancer");
 
         cluster.leave("lb2");
         assertThat(cluster.endpoints("blog")).hasSize(1);
         cluster.joinLoadBalancer("lb2");
-        assertRefused("where another load balancer is");
+        assertRefused("belongs to another load balancer");
     }
 
     @Test

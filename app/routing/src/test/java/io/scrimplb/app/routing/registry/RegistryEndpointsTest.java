@@ -96,7 +96,7 @@ final class RegistryEndpointsTest {
         cluster.limited("a", TOKEN, at(host));
 
         assertThat(endpoints()).isEmpty();
-        assertThat(cluster.problems()).singleElement().asString().contains("its endpoint is left out");
+        assertThat(cluster.problems()).singleElement().asString().contains("The endpoint on a-00000002 is left out");
     }
 
     @Test
@@ -115,7 +115,7 @@ final class RegistryEndpointsTest {
 
         cluster.backendAt("far", "10.0.0.2", container);
         assertThat(endpoints()).isEmpty();
-        assertThat(cluster.problems()).singleElement().asString().contains("network of containers", "tunnel");
+        assertThat(cluster.problems()).singleElement().asString().contains("container network", "tunnel");
 
         cluster.backendAt("neighbour", "172.17.0.3", container).backendAt("host", "127.0.0.1", container);
         assertThat(endpoints())

@@ -102,7 +102,10 @@ class RegistryLeaseTest {
 
         assertThat(cluster.endpoints("shop")).containsExactly("web");
         assertThat(status(id).routes()).isEmpty();
-        assertThat(status(id).problems()).singleElement().asString().contains("the name shop is the operator's");
+        assertThat(status(id).problems())
+                .singleElement()
+                .asString()
+                .contains("the operator's application shop has priority");
     }
 
     @Test
@@ -116,7 +119,7 @@ class RegistryLeaseTest {
                     .as(address)
                     .singleElement()
                     .asString()
-                    .contains("its endpoint is left out: correct address or application-port there");
+                    .contains("is left out. Hint: Check address and application-port");
             cluster.registry.leaseEnded(id, false);
         }
     }

@@ -40,7 +40,7 @@ class RegistryOwnershipTest {
                 .singleElement()
                 .asString()
                 .startsWith("application evil@")
-                .contains(obstacle, "to share the host, join with");
+                .contains(obstacle, "To share the host, join with");
     }
 
     @Test
@@ -318,7 +318,10 @@ class RegistryOwnershipTest {
         cluster.registry.endpointsToCheck();
         cluster.registry.checked(cluster.endpoint("web"), false);
         assertThat(cluster.endpoints("shop")).isEmpty();
-        assertThat(cluster.problems()).singleElement().asString().contains("the name shop is the operator's");
+        assertThat(cluster.problems())
+                .singleElement()
+                .asString()
+                .contains("the operator's application shop has priority");
 
         cluster.pass(Duration.ofMinutes(10));
         assertThat(cluster.endpoints("shop@shop.example.com")).containsExactly("guest");

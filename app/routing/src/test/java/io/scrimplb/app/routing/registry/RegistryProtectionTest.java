@@ -87,7 +87,8 @@ class RegistryProtectionTest {
         cluster.pass(RESTART);
         assertThat(cluster.problems())
                 .satisfiesExactly(
-                        cause -> assertThat(cause).startsWith("backend other: left the cluster without saying goodbye"),
+                        cause -> assertThat(cause)
+                                .startsWith("backend other: The backend left the cluster unexpectedly"),
                         closed -> assertThat(closed)
                                 .startsWith("application admin:")
                                 .contains("scrimp remove admin"));
@@ -879,9 +880,9 @@ class RegistryProtectionTest {
                 .singleElement()
                 .asString()
                 .contains(
-                        "a domain in its definition could not be read",
+                        "A domain in the definition could not be read",
                         "a.test/admin, b.test/admin",
-                        "correct the definition")
+                        "Correct the definition")
                 .doesNotContain("*");
     }
 

@@ -61,7 +61,7 @@ class RegistryQuotaTest {
                 .singleElement()
                 .asString()
                 .startsWith("member guest-")
-                .contains("5 applications more than the 100", "left out: a100@d0.a100.example.com, a101@");
+                .contains("may have 100 applications, so 5 are left out", "left out: a100@d0.a100.example.com, a101@");
     }
 
     @Test
@@ -273,7 +273,7 @@ class RegistryQuotaTest {
                 .contains("z.example.com");
         assertThat(cluster.problems())
                 .anyMatch(problem ->
-                        problem.startsWith("application a") && problem.contains("no certificate is ordered"));
+                        problem.startsWith("application a") && problem.contains("No certificate is ordered"));
     }
 
     @Test

@@ -39,7 +39,7 @@ class RegistryRandomWalkTest {
         assertThat(cluster.registry.spec().routes()).isEmpty();
         assertThat(cluster.registry.spec().listeners()).hasSize(1);
         assertThat(cluster.registry.status().applications()).isEmpty();
-        assertThat(cluster.registry.problems()).isEmpty();
+        assertThat(cluster.registry.status().problems()).isEmpty();
     }
 
     @ParameterizedTest(name = "seed {0}")
@@ -165,16 +165,18 @@ class RegistryRandomWalkTest {
                 .forEach(application -> stillClaimed.put(application.name(), Set.copyOf(application.routes())));
         Map<String, String> now = new HashMap<>();
         spec.routes().forEach(route -> places(route).forEach(place -> now.put(place, route.upstream())));
-        Set<String> reported =
-                cluster.registry.problems().stream().map(Problem::object).collect(Collectors.toSet());
+        Set<String> reported = cluster.registry.status().problems().stream()
+                .map(Problem::object)
+                .collect(Collectors.toSet());
         owners.forEach((place, owner) -> {
             String holder = now.get(place);
             if (holder != null && !holder.equals(owner) && stillClaimed.containsKey(owner)) {
                 // Otherwise the loss would have been reported.
                 assertThat(cluster.problems())
                         .as(context + ": " + owner + " lost " + place)
-                        .noneMatch(problem -> problem.startsWith("application " + owner + ": claims " + place + ",")
-                                && problem.contains("claimed it first"));
+                        .noneMatch(problem ->
+                                problem.startsWith("application " + owner + ": The application claims " + place + ",")
+                                        && problem.contains("claimed it first"));
             }
         });
         assertThat(reported).as(context).allMatch(object -> object.matches("application app\\d|backend web.*"));

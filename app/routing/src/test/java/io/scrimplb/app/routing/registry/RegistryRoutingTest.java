@@ -104,7 +104,7 @@ class RegistryRoutingTest {
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / legacy");
         assertThat(cluster.problems())
                 .containsExactly(
-                        "application blog: claims :8080 a.example.com/, but application legacy claimed it first: give one of them another domain, path or port");
+                        "application blog: The application claims :8080 a.example.com/, but application legacy claimed it first. Hint: Give one of them another domain, path or port.");
     }
 
     @Test
@@ -165,7 +165,7 @@ class RegistryRoutingTest {
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / one", "8080 b.example.com / two");
         assertThat(cluster.problems())
                 .containsExactly(
-                        "application two: claims :8080 a.example.com/, but application one claimed it first: give one of them another domain, path or port");
+                        "application two: The application claims :8080 a.example.com/, but application one claimed it first. Hint: Give one of them another domain, path or port.");
 
         cluster.die("web1");
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / two", "8080 b.example.com / two");
@@ -200,9 +200,9 @@ class RegistryRoutingTest {
         assertThat(cluster.listeners()).containsExactly("8080 Http", "8081 Http", "8082 Tcp");
         assertThat(cluster.problems())
                 .containsExactlyInAnyOrder(
-                        "application db: claims :8081 tcp, but port 8081 is an HTTP port in use by application site",
-                        "application late: claims :8082 */, but port 8082 is forwarded as tcp for application cache",
-                        "application cache2: claims :8082 tcp, but application cache claimed it first: give one of them another domain, path or port");
+                        "application db: The application claims :8081 tcp, but port 8081 is used by application site for HTTP. Hint: Use another listen-port.",
+                        "application late: The application claims :8082 */, but port 8082 is used by application cache for TCP. Hint: Use another listen-port.",
+                        "application cache2: The application claims :8082 tcp, but application cache claimed it first. Hint: Give one of them another domain, path or port.");
 
         cluster.die("web");
         assertThat(cluster.listeners()).contains("8081 Tcp");
@@ -222,7 +222,7 @@ class RegistryRoutingTest {
     void theDefaultPortStaysAnHttpPort() {
         cluster.backend("db", tcp("db", null));
         assertThat(cluster.listeners()).containsExactly("8080 Http");
-        assertThat(cluster.problems()).singleElement().asString().contains("give it a listen-port of its own");
+        assertThat(cluster.problems()).singleElement().asString().contains("Give the application its own listen-port");
     }
 
     @Test
@@ -277,7 +277,7 @@ class RegistryRoutingTest {
                         "8080 x.y.example.com / blog");
         assertThat(strict.problems())
                 .hasSize(3)
-                .anyMatch(p -> p.contains("claims example.com, notexample.com, not in allowed-domains"))
+                .anyMatch(p -> p.contains("claims example.com, notexample.com, which is not in allowed-domains"))
                 .anyMatch(p -> p.contains("'any host'"));
     }
 
@@ -307,7 +307,7 @@ class RegistryRoutingTest {
             cluster.backend("web" + backend, many);
         }
         assertThat(cluster.registry.status().applications()).hasSize(ApplicationTable.MAX_APPLICATIONS);
-        assertThat(cluster.problems()).anyMatch(p -> p.contains("applications are known already"));
+        assertThat(cluster.problems()).anyMatch(p -> p.contains("the limit of 5000 applications"));
 
         cluster.registry.staticApplications(List.of(fromFile("legacy", ApplicationProtocol.HTTP, "a.example.com")));
         assertThat(cluster.endpoints("legacy"))
@@ -342,6 +342,6 @@ class RegistryRoutingTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("web2-", "asks for another balance than web1-");
+                .contains("web2-", "sets balance differently from web1-");
     }
 }

@@ -124,7 +124,7 @@ final class RegistrySettingsTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("second-", "asks for another max-in-flight than first-", "whose settings are used");
+                .contains("second-", "sets max-in-flight differently from first-", "whose settings are used");
     }
 
     @Test
@@ -136,7 +136,7 @@ final class RegistrySettingsTest {
 
         assertThat(cluster.endpoints("shop")).containsExactly("web1");
         assertThat(upstream().queue().maxInFlight()).isEqualTo(7);
-        assertThat(cluster.problems()).singleElement().asString().contains("newer-", "its endpoint is left out");
+        assertThat(cluster.problems()).singleElement().asString().contains("newer-", "Its endpoint is left out");
     }
 
     @Test
@@ -171,6 +171,6 @@ final class RegistrySettingsTest {
 
         assertThat(cluster.routes()).containsExactly("8443 shop.test /admin admin");
         assertThat(cluster.endpoints("admin")).isEmpty();
-        assertThat(cluster.problems()).singleElement().asString().contains("write \"/admin\"");
+        assertThat(cluster.problems()).singleElement().asString().contains("Use \"/admin\"");
     }
 }

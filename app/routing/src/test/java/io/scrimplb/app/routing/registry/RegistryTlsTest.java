@@ -67,8 +67,9 @@ class RegistryTlsTest {
                 policy(new ListenerTlsPolicy(false, Set.of(), OptionalInt.empty(), 443, true, true), 80));
         cluster.registry.spec();
         assertThat(cluster.registry.status().problems())
-                .extracting(problem -> problem.subject() + " " + problem.message())
-                .containsExactly("http3 is not served, because it needs HTTPS: turn on acme, or set certificates");
+                .extracting(problem -> problem.subject() + " " + problem.message() + " " + problem.hint())
+                .containsExactly(
+                        "http3 No certificates are configured. HTTP/3 is not served, because it needs HTTPS. Turn on acme, or set certificates.");
 
         cluster.registry.policy(
                 policy(new ListenerTlsPolicy(true, Set.of(), OptionalInt.empty(), 443, true, true), 443));
@@ -183,7 +184,7 @@ class RegistryTlsTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("asks for port 80, which only redirects to https", "would be reached at port 443", "token");
+                .contains("port 80 only redirects to https", "needs port 443", "token");
     }
 
     @Test
@@ -229,8 +230,8 @@ class RegistryTlsTest {
         cluster.registry.material(board.material());
         cluster.backend("web", http("blog", "a.test"));
         assertThat(listeners()).containsExactly("80 http to 443", "443 https");
-        assertThat(cluster.problems()).singleElement().asString().contains("no certificate can be used yet");
-        assertThat(cluster.registry.problems())
+        assertThat(cluster.problems()).singleElement().asString().contains("No certificate can be used yet");
+        assertThat(cluster.registry.status().problems())
                 .map(one -> one.state() + ": " + one.summary())
                 .containsExactly("self-signed: There is no certificate for HTTPS yet");
 
@@ -259,7 +260,9 @@ class RegistryTlsTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("application secret: claims :443 a.test tls", "application blog is served there by HTTP");
+                .contains(
+                        "application secret: The application claims :443 a.test tls",
+                        "application blog is served there by HTTP");
 
         cluster.die("web1");
         assertThat(passthroughs()).containsExactly("443 a.test secret");
@@ -271,15 +274,15 @@ class RegistryTlsTest {
                 .singleElement()
                 .asString()
                 .contains(
-                        "application blog: claims :443 a.test/",
-                        "application secret gets its TLS connections undecrypted");
+                        "application blog: The application claims :443 a.test/",
+                        "application secret gets the TLS connections of that host undecrypted");
     }
 
     @Test
     void tcpAndTlsDoNotShareAPort() {
         encrypted().backend("db", tcp("db", 8500)).backend("web", tls("secret", 8500, "s.test"));
         assertThat(listeners()).containsExactly("80 http to 443", "443 https", "8500 tcp");
-        assertThat(cluster.problems()).singleElement().asString().contains("forwarded as tcp for application db");
+        assertThat(cluster.problems()).singleElement().asString().contains("used by application db for TCP");
     }
 
     @Test
@@ -294,7 +297,7 @@ class RegistryTlsTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("application queue gets its TLS connections");
+                .contains("application queue gets the TLS connections of that host");
     }
 
     @Test
@@ -312,7 +315,7 @@ class RegistryTlsTest {
                 tls("x", null, "a.example.com", "b.example.com", "evil.org"));
         assertThat(passthroughs()).containsExactly("443 a.example.com x@a.example.com");
         assertThat(cluster.problems())
-                .anyMatch(problem -> problem.contains("evil.org, not in allowed-domains"))
+                .anyMatch(problem -> problem.contains("evil.org, which is not in allowed-domains"))
                 .anyMatch(problem -> problem.contains("b.example.com, which its join token does not allow"));
     }
 
@@ -374,7 +377,7 @@ class RegistryTlsTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("early-", "asks for another backend-tls", "owner-", "whose settings");
+                .contains("early-", "sets backend-tls", "owner-", "whose settings");
 
         cluster.registry.staticApplications(List.of(new StaticBackend(
                 Application.named("b")

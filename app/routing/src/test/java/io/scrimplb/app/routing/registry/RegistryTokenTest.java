@@ -56,8 +56,8 @@ class RegistryTokenTest {
                 .singleElement()
                 .asString()
                 .startsWith("application blog@blog.example.com: web-")
-                .endsWith(" claims bank.test, example.com, which its join token does not allow (*.example.com); not"
-                        + " routed");
+                .endsWith(" claims bank.test, example.com, which its join token does not allow. The token"
+                        + " covers *.example.com. Hint: Use another domain or another token.");
     }
 
     @Test
@@ -68,7 +68,7 @@ class RegistryTokenTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("claims 'any host', which its join token does not allow (*.example.com)");
+                .contains("claims 'any host', which its join token does not allow. The token covers *.example.com.");
     }
 
     @Test
@@ -86,7 +86,8 @@ class RegistryTokenTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .endsWith(" asks for port 8443, which its join token does not allow (443); it is not opened");
+                .endsWith(
+                        " needs port 8443, which its join token does not allow. The token covers 443. Hint: Use another listen-port or another token.");
     }
 
     @Test
@@ -97,8 +98,8 @@ class RegistryTokenTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .endsWith(" gets the default port 8080, which its join token does not allow (443, 8100-8200); it is not"
-                        + " opened");
+                .endsWith(
+                        " needs port 8080, which its join token does not allow. The token covers 443, 8100-8200. Hint: Use another listen-port or another token.");
     }
 
     @Test
@@ -122,8 +123,8 @@ class RegistryTokenTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .endsWith(" offers it as tcp, which answers for any host, and its join token allows only *.example.com;"
-                        + " port 8500 is not opened: use a token with --ports 8500");
+                .endsWith(" offers the application as tcp, which takes all of port 8500, but its join token allows only"
+                        + " *.example.com. Hint: Use a token with --ports 8500.");
     }
 
     @Test

@@ -4,6 +4,7 @@ import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static io.scrimplb.app.routing.registry.TestCluster.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
@@ -55,11 +56,13 @@ final class RegistryTunnelTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .startsWith("application db: port 8500 is open to all");
+                .startsWith("application db: Port 8500 is open to all");
+        assertThat(cluster.registry.status().problems()).noneMatch(Problem::isError);
         assertThat(cluster.registry.refusals().get(cluster.member("pi").id()))
                 .singleElement()
                 .asString()
-                .endsWith("set the filter allow, to [\"0.0.0.0/0\", \"::/0\"] if it is meant to be public");
+                .endsWith(
+                        "the filter allow, or set it to [\"0.0.0.0/0\", \"::/0\"] if the port is meant to be public.");
 
         directly(database(null), http("blog"));
         assertThat(cluster.problems()).isEmpty();

@@ -81,7 +81,7 @@ final class RegistryUdpTest {
                 .asString()
                 .contains("late", "claims :8500 udp, but application game claimed it first");
         assertThat(adding("c", udp("third", 8500)).notes())
-                .containsExactly("port 8500/udp is in use by another application; choose another one");
+                .containsExactly("Port 8500/udp is in use by another application. Hint: Choose another port.");
         assertThat(adding("c", tcp("db", 8500)).state()).isEqualTo(Placement.State.FREE);
     }
 
@@ -115,7 +115,7 @@ final class RegistryUdpTest {
                 httpAt(8081, "plain", "a.test"));
 
         assertThat(cluster.listeners()).containsExactly("443 Http", "8081 Http", "8081/udp Udp", "8443 Http");
-        assertThat(problems()).hasSize(2).allMatch(line -> line.contains("HTTP/3 has the UDP port"));
+        assertThat(problems()).hasSize(2).allMatch(line -> line.contains("HTTP/3 uses the UDP port"));
 
         configure(false, Optional.empty());
         assertThat(cluster.listeners()).contains("443/udp Udp", "8443/udp Udp");
@@ -163,7 +163,7 @@ final class RegistryUdpTest {
     @Test
     void aNameServerThatIsOpenToAllIsAProblem() {
         cluster.backend("a", udp("dns", 8053).at(53, null), udp("vpn", 8500));
-        assertThat(problems()).singleElement().asString().startsWith("application dns: port 8053/udp is open to all");
+        assertThat(problems()).singleElement().asString().startsWith("application dns: Port 8053/udp is open to all");
 
         cluster.decide("applications", "dns", "{'filters': [{'allow': 'private'}]}");
         assertThat(problems()).isEmpty();

@@ -47,7 +47,7 @@ class RegistryVersionsTest {
                 .containsExactly(
                         new SplitSpec.Group(Set.of("2.4.2"), 100, false),
                         new SplitSpec.Group(Set.of("2.5.1"), 5, false));
-        assertThat(cluster.registry.problems()).singleElement().asString().contains("another balance than");
+        assertThat(cluster.problems()).singleElement().asString().contains("sets balance differently from");
     }
 
     @Test
@@ -125,7 +125,7 @@ class RegistryVersionsTest {
 
         assertThat(upstream().split().waits("3.0.0")).isTrue();
         assertThat(cluster.routes()).containsExactly("8080 catalog.test / catalog");
-        assertThat(cluster.problems()).singleElement().asString().contains("no version may serve", "rolled it back");
+        assertThat(cluster.problems()).singleElement().asString().contains("No version may serve", "rolled it back");
     }
 
     @Test

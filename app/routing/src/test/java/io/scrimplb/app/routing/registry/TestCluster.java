@@ -418,8 +418,8 @@ public final class TestCluster {
     }
 
     public List<String> problems() {
-        return registry.problems().stream()
-                .map(problem -> problem.object() + ": " + problem.message())
+        return registry.status().problems().stream()
+                .map(problem -> problem.object() + ": " + problem.details())
                 .toList();
     }
 }

@@ -1,0 +1,405 @@
+package io.scrimplb.app.routing.registry;
+
+import static io.scrimplb.app.core.process.ProblemCode.error;
+import static io.scrimplb.app.core.process.ProblemCode.warning;
+
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.app.core.process.ProblemCode;
+import io.scrimplb.app.core.process.Subject;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The problems that the {@link Planner} finds, most of which explain why a source does not get what it offers. */
+public enum RegistryProblem implements ProblemCode {
+    // The address of an endpoint. The first two codes have one of the others as their cause.
+    ADDRESS_REFUSED(
+            leftOut("The endpoint on {source} is left out.", "Check {setting} and application-port on that machine.")),
+    ENDPOINT_ADDRESS_REFUSED(leftOut(
+            "The endpoint on {source} is left out.",
+            "Use an address that this load balancer can reach, or set tunnel to on for that backend.")),
+    ADDRESS_NOT_NUMERIC(leftOut("The announced address is not an IP address.", "")),
+    ADDRESS_PORT_INVALID(leftOut("The announced port {port} does not exist.", "")),
+    ADDRESS_LINK_LOCAL(leftOut("The address {address} is link-local.", "")),
+    ADDRESS_NOT_UNICAST(leftOut("{address} is not the address of a host.", "")),
+    ADDRESS_OF_METADATA_SERVICE(
+            leftOut("The address {address} belongs to a cloud metadata service, which hands out credentials.", "")),
+    ADDRESS_OF_OTHER_TUNNEL(leftOut("The address {address} is reserved for the tunnel of another backend.", "")),
+    ADDRESS_IN_CONTAINER_NETWORK(leftOut(
+            "The address {address} is in a container network that this load balancer is not connected to.", "")),
+    ADDRESS_OF_THIS_HOST(
+            leftOut("The address {address} leads to this load balancer's own host, not to the backend.", "")),
+    ADDRESS_NEEDS_TUNNEL(leftOut(
+            "The address {address} leads to this load balancer's own host, not to the backend.",
+            "To reach a loopback address of a backend, set tunnel to auto there.")),
+    ADDRESS_NOT_PROVEN(leftOut(
+            "The backend announces {address} but connects from {origin}, and its join token does not name"
+                    + " the announced address.",
+            "If the address is right, use a token with --addresses {address}.")),
+    ADDRESS_OF_OTHER_BALANCER(leftOut(
+            "The address {address} belongs to another load balancer, and the backend's join token does not name it.",
+            "If the address is right, use a token with --addresses {address}.")),
+    ADDRESS_OF_INTERNAL_PORT(leftOut(
+            "Port {port} of {address} is this load balancer's admin address or cluster port, or serves one"
+                    + " of its directories or sockets.",
+            "")),
+
+    // The definition of an application.
+    STATIC_ADDRESS_UNRESOLVED(leftOut(
+            "The host {host} in static-backends could not be resolved, so that endpoint is left out.",
+            "Correct the address, or check the name server.")),
+    APPLICATION_PORT_MISSING(leftOut(
+            "The definition from {source} has no application-port, and no filter that responds to all requests.",
+            "Add one of the two.")),
+    ENDPOINT_IS_LISTENER(leftOut(
+            "The endpoint on {source} is left out, because it uses port {port} of this host, which this"
+                    + " load balancer itself listens on.",
+            "Give the application another port.")),
+    REWRITE_HOST_NOT_ALLOWED(leftOut(
+            "{source} rewrites the host to {host}, which it may not use, so its endpoint is left out.",
+            "Use a domain that its join token allows, or use localhost with \"tunnel\": \"on\".")),
+    BACKEND_CA_INVALID(leftOut(
+            "{source} names a ca for backend-tls that {error}, so its endpoint is left out.",
+            "Correct the CA file on that machine.")),
+    FILTERS_INVALID(leftOut(
+            "{source} sets {error}. Its endpoint is left out, because the filters may be meant to protect it.",
+            "Correct the filters, or upgrade this load balancer.")),
+    SETTING_INVALID(ignored(
+            "{source} sets {error}. This load balancer's default is used instead.",
+            "Correct the setting, or upgrade this load balancer.")),
+    TIMEOUTS_SHORTENED(ignored(
+            "{source} sets timeouts that exceed timeouts.tenant-maximum of this load balancer ({seconds}"
+                    + " s), so the maximum is used.",
+            "Shorten the timeouts.")),
+    HSTS_SUBDOMAINS_NOT_ALLOWED(ignored(
+            "{source} sets include-subdomains of hsts but may not claim all subdomains, so the header is"
+                    + " sent without that directive.",
+            "Remove include-subdomains.")),
+    PATH_IS_PATTERN(leftOut(
+            "{source} claims the pattern {pattern}, but paths are plain prefixes. Its endpoint is left out.",
+            "Use \"{prefix}\" instead.")),
+    PATHS_INVALID(notRouted("{source} claims invalid paths: {paths}.", "Correct the paths.")),
+    PATH_RESERVED_FOR_ACME(notRouted(
+            "{source} claims {path}, which certificate authorities use to validate domains.",
+            "Remove the path, or serve it from static-backends of the load balancer.")),
+    DOMAINS_INVALID(notRouted("{source} claims invalid domains: {domains}.", "Correct the domains.")),
+    DOMAINS_MISSING(leftOut(
+            "{source} offers the application as tls without domains, so its connections cannot be told"
+                    + " apart from others.",
+            "Add its domains, or use the protocol tcp.")),
+    DOMAINS_NOT_ALLOWED(notRouted(
+            "{source} claims {domains}, which is not in allowed-domains of this load balancer.",
+            "Extend allowed-domains, or use another domain.")),
+    DOMAINS_NOT_IN_TOKEN(notRouted(
+            "{source} claims {domains}, which its join token does not allow. The token covers {allowed}.",
+            "Use another domain or another token.")),
+    DOMAINS_OF_OTHER_TOKEN(notRouted(
+            "{source} claims {domains}, which belongs to a more specific token.",
+            "Join with a token that names the domain, or have the other token revoked.")),
+    LISTEN_PORT_INVALID(notRouted("{source} asks for port {port}, which does not exist.", "Correct listen-port.")),
+    LISTEN_PORT_NOT_ALLOWED(notRouted(
+            "{source} needs port {port}, which is not in allowed-listen-ports of this load balancer.",
+            "Add the port there and run 'scrimp reload', or choose another listen-port.")),
+    LISTEN_PORT_NOT_IN_TOKEN(notRouted(
+            "{source} needs port {port}, which its join token does not allow. The token covers {allowed}.",
+            "Use another listen-port or another token.")),
+    LISTEN_PORT_REDIRECTS(notRouted("The requested port {port} only redirects to https.", "")),
+    WHOLE_PORT_NOT_IN_TOKEN(notRouted(
+            "{source} offers the application as {protocol}, which takes all of port {port}, but its join"
+                    + " token allows only {domains}.",
+            "Use a token with --ports {port}.")),
+    WHOLE_PORT_IS_SHARED(notRouted(
+            "{source} offers the application as {protocol}, which takes all of port {port}, but its join"
+                    + " token allows only {domains}.",
+            "Use a port other than 80 and 443.")),
+    TREE_LOOP(leftOut(
+            "{source} is left out, because it would create a loop ({path} > here).",
+            "Remove the setting parents from one of these load balancers.")),
+
+    // Limits.
+    APPLICATION_NAME_INVALID(ofMember(
+            "The application with the invalid name '{application}' is left out.",
+            "Use up to 64 letters, digits, dots, underscores and hyphens.")),
+    APPLICATION_NAME_AMBIGUOUS(ofMember(
+            "Applications of different owners have the same name and domain, so these are left out: {applications}.",
+            "Rename them.")),
+    TOO_MANY_APPLICATIONS(ofMember(
+            "Application {application} is left out, because the limit of {limit} applications has been reached.",
+            "Remove applications that are no longer needed.")),
+    TOO_MANY_TENANT_APPLICATIONS(ofMember(
+            "A member with a join token may have {limit} applications, so {count} are left out: {applications}.",
+            "Announce fewer applications.")),
+    NO_ROOM_FOR_APPLICATIONS(ofMember(
+            "The member offers {count} more applications than there is room for. These are left out: {applications}.",
+            "Announce fewer applications, or raise limits.memory of the load balancer.")),
+    NO_ROOM_FOR_ENDPOINTS(leftOut(
+            "{source} offers more endpoints than there is room for, so only {count} are used.",
+            "Announce fewer endpoints.")),
+    NO_ROOM_FOR_DOMAINS(notRouted(
+            "{source} claims more names than there is room for, so {domain} and {count} more are left out.",
+            "Announce fewer domains or paths.")),
+    TOO_MANY_VERSIONS(leftOut(
+            "{source} offers more than {limit} versions, and the additional ones are left out.",
+            "Stop the versions that are no longer needed.")),
+    TOO_MANY_CERTIFICATE_NAMES(error(
+            Subject.APPLICATION,
+            "A domain of {name} has no certificate",
+            "No certificate is ordered for {domain}, because members with join tokens have too many names.",
+            "Give them separate tokens, or configure a certificate file.")),
+
+    // Offers of one application that disagree.
+    ENDPOINT_PROTOCOLS_DIFFER(leftOut(
+            "{source} offers the application with several protocols, and only {protocol} is used.",
+            "Give all its endpoints the same protocol.")),
+    ENDPOINT_ROUTES_DIFFER(notRouted(
+            "{source} offers the application with different routes, and only some of them are used.",
+            "Give all its endpoints the same domains, paths and listen-port.")),
+    PROTOCOLS_DIFFER(leftOut(
+            "{source} is left out, because it offers the application as {offered} while it is in use as {protocol}.",
+            "Use the same protocol everywhere.")),
+    SETTINGS_DIFFER(warning(
+            Subject.APPLICATION,
+            "A setting of {name} is not applied",
+            "{source} sets {settings} differently from {other}, whose settings are used for the whole application.",
+            "Use the same settings everywhere.")),
+    FILTERS_DIFFER(leftOut(
+            "{source}{endpoint} is left out, because its filters differ from those of"
+                    + " {other}{other-endpoint}, which are in force.",
+            "Give both the same filters, or give one of them another application name.")),
+    APPLICATION_OF_OTHER_OWNER(leftOut(
+            "{source} is left out, because the application belongs to {owner} and has domains or ports that"
+                    + " this backend's token does not allow.",
+            "Give the application its own name and domains, or join with a token that names them all.")),
+    SETTINGS_NOT_FOR_TENANT(ignored(
+            "The application is served without the settings of applications/{application}, because that"
+                    + " name belongs to the operator.",
+            "If the settings are meant for this tenant, set \"owner\": \"{owner}\" in applications/{application}.")),
+    NO_VERSION_MAY_SERVE(error(
+            Subject.APPLICATION,
+            "{name} has no usable version",
+            "No version may serve, so clients get 503: {state}.",
+            "Start a version that may serve, or promote one.")),
+
+    // Protection. The first two codes have one of the next three as their cause.
+    PROTECTED_UNTIL_PROMOTED(
+            leftOut("", "To put the filters of this version in force, run 'scrimp promote {name} {version}'.")),
+    PROTECTED_UNTIL_REMOVED(leftOut("", "If the protected backends are gone for good, run 'scrimp remove {name}'.")),
+    PROTECTION_DIFFERS(leftOut(
+            "{source} is left out, because its filters differ from those that protect the application.",
+            "Give it the same filters, or another application name.")),
+    CONTAINER_IS_OLDER(leftOut(
+            "{source} is left out, because its container is older than the one that protects the"
+                    + " application and has different filters.",
+            "Start the newer container, or create this one again.")),
+    CONTAINER_SEEMS_OLDER(leftOut(
+            "{source} is left out, because its container is older than the one that protects the"
+                    + " application and has different filters.",
+            "Start the newer container, or make sure that the machine's clock is right and then create this"
+                    + " one again.")),
+    CLOSED_APPLICATION_GONE(closed("Define the application again, or")),
+    CLOSED_DEFINITION_INVALID(closed("Correct the definition, or delete it and")),
+    ROUTE_WAS_PROTECTED(notRouted(
+            "The route {route} answers 503, because it was protected or its definition could not be read.", "")),
+    ROUTE_DEFINITION_INVALID(notRouted("The route {route} answers 503, because its definition cannot be used.", "")),
+    ROUTE_DOMAIN_UNREADABLE(notRouted(
+            "A domain in the definition could not be read, so clients get 503 on every site that it may have"
+                    + " meant ({sites}).",
+            "")),
+    TOO_MANY_CLOSED_PATHS(warning(
+                    Subject.APPLICATION,
+                    "The paths of {name} would not stay closed",
+                    "The limit of closed paths is reached, so another application could get the requests for"
+                            + " {applications} during an outage.",
+                    "Run 'scrimp remove' for applications that are gone.")
+            .withCondition("unrecorded")),
+    PORT_OPEN_TO_ALL(warning(
+            Subject.APPLICATION,
+            "{name} is open to everyone",
+            "Port {port} is open to all clients, and on {source} their connections appear to come from"
+                    + " localhost. This is unsafe if the application trusts local connections.",
+            "Restrict access with the filter allow, or set it to [\"0.0.0.0/0\", \"::/0\"] if the port is meant"
+                    + " to be public.")),
+    UDP_PORT_MAY_AMPLIFY(warning(
+            Subject.APPLICATION,
+            "{name} is open to everyone",
+            "Port {port} is open to all clients, so attackers can flood others with its responses by"
+                    + " forging the sender address.",
+            "Restrict access with the filter allow, or set it to [\"0.0.0.0/0\", \"::/0\"] if the port is meant"
+                    + " to be public.")),
+    AUTH_LOGIN_UNUSABLE(
+            lockedOut("The filter auth {error}, so clients of {domains} get 503.", "To fix this, {remedy}.")),
+    AUTH_NEEDS_HTTP(lockedOut(
+            "The filter auth cannot inspect the connections of this application, so they are closed.",
+            "Use the protocol http, or exempt its domains with unless.")),
+    AUTH_CONDITION_READS_SECRET(lockedOut(
+            "A condition inspects cookies or passwords that are hidden from tenants, so clients get 503.",
+            "Remove the condition on Cookie or Authorization.")),
+    PLAIN_HTTP_ON_OTHER_PORT(ignored(
+            "The setting plain-http has no effect, because the application is not served at port {port}.",
+            "Remove its listen-port.")),
+    PLAIN_HTTP_WITHOUT_REDIRECT(ignored(
+            "The setting plain-http has no effect, because no port redirects to https.",
+            "Set https-redirect-port on the load balancer.")),
+    PLAIN_HTTP_NOT_IN_TOKEN(ignored(
+            "The setting plain-http needs port {port}, which the join token does not allow, so clients are"
+                    + " redirected to https.",
+            "Use a token that allows this port.")),
+    PLAIN_HTTP_NOT_ALLOWED(ignored(
+            "The setting plain-http needs port {port}, which is not in allowed-listen-ports, so clients are"
+                    + " redirected to https.",
+            "Allow the port on the load balancer.")),
+    PLAIN_HTTP_EXPOSES_LOGIN(ignored(
+            "The setting plain-http would expose a login or password of the operator in clear text, so"
+                    + " clients are redirected to https.",
+            "Remove plain-http.")),
+    PLAIN_HTTP_ON_SHARED_HOST(ignored(
+            "The setting plain-http does not apply to {domains}, where another owner also has an"
+                    + " application, so clients are redirected to https.",
+            "Give the application its own domain.")),
+
+    // Claims that lose against something else; see Obstacle.
+    ROUTE_TAKEN(lostClaim("application {holder} claimed it first.", "Give one of them another domain, path or port.")),
+    ROUTE_PROTECTED(lostClaim(
+            "it is kept for the protected application {holder}.",
+            "Use another domain or path, or run 'scrimp remove {holder}' if that application is gone.")),
+    ROUTE_WAITS_FOR_STARTUP(lostClaim(
+            "this load balancer has just started and first waits for backends with the cluster-secret.",
+            "Wait a few seconds.")),
+    ROUTE_OF_CONSOLE(lostClaim("that is the domain of the console.", "Use another domain.")),
+    ROUTE_OF_LOGIN(lostClaim("application {holder} needs that path for a login.", "Use another path.")),
+    HOST_OF_LOGIN(lostClaim(
+            "that is the host of the login {login}.",
+            "To trust this application with it, an operator has to set \"owner\": \"{owner}\" in"
+                    + " applications/{application}.")),
+    HOST_OF_OTHER_OWNER(lostClaim(
+            "application {holder} of {owner} has {route}.", "To share the host, join with a token that names {host}.")),
+    NAME_OF_OPERATOR(lostClaim(
+            "the operator's application {holder} has priority there.",
+            "To let this tenant serve that application, an operator has to set \"owner\": \"{owner}\" in"
+                    + " applications/{holder}.")),
+    HOST_PASSED_THROUGH(lostClaim(
+            "application {holder} gets the TLS connections of that host undecrypted.",
+            "Use another domain or listen-port.")),
+    HOST_SERVED_BY_HTTP(
+            lostClaim("application {holder} is served there by HTTP.", "Use another domain or listen-port.")),
+    PORT_TAKEN(lostClaim("port {port} is used by application {holder} for {protocol}.", "Use another listen-port.")),
+    PORT_RESERVED_FOR_HTTP(lostClaim("port {port} is reserved for HTTP.", "Give the application its own listen-port.")),
+    PORT_RESERVED_FOR_DNS(lostClaim(
+            "the name server of this load balancer uses that port (dns.address).", "Use another listen-port.")),
+    PORT_RESERVED_FOR_HTTP3(lostClaim(
+            "HTTP/3 uses the UDP port of each https listener.", "Use another listen-port, or turn off http3.")),
+    PORT_NEEDED_FOR_HTTP3(
+            lostClaim("application {holder} has the UDP port, which HTTP/3 would need.", "Use another listen-port.")),
+
+    // Answers to scrimp add.
+    ADD_NAME_TAKEN(notAdded(
+            "There is another application named {name}.",
+            "Choose another name, or use the same domains and paths to share its requests.")),
+    ADD_ROUTE_TAKEN(notAdded(
+            "The application {holder} already serves {route}.",
+            "Choose another domain or path, or remove that application.")),
+    ADD_CONSOLE_DOMAIN(notAdded("{domain} is the domain of the console.", "Choose another domain.")),
+    ADD_PORT_TAKEN(notAdded("Port {port} is in use by another application.", "Choose another port.")),
+    ADD_SAME_PORT(notAdded(
+            "The application and the load balancer cannot both have port {port} on the same machine.",
+            "Change one of the two ports.")),
+    ADD_PORT_NOT_OPEN(notAdded("The load balancer cannot open port {port}.", "Choose another port with @PORT.")),
+
+    // Backends and listeners.
+    BACKEND_MISSING(warning(
+                    "backend",
+                    "{name} is gone",
+                    "The backend left the cluster unexpectedly. Its applications are served as long as they answer.",
+                    "Start its backend process again.")
+            .withCondition(Problem.AWAY)),
+    BACKEND_UNREACHABLE(warning(
+                    "backend",
+                    "{name} is gone",
+                    "The backend left the cluster unexpectedly, and its applications cannot be reached.",
+                    "Check that the machine is running, and start Scrimp there.")
+            .withCondition(Problem.AWAY)),
+    CERTIFICATE_NOT_READY(error(
+                    "listener",
+                    "There is no certificate for HTTPS yet",
+                    "No certificate can be used yet, so clients get a self-signed one.",
+                    "Check the certificates in the status.")
+            .withCondition(Problem.SELF_SIGNED)),
+    CERTIFICATE_NOT_CONFIGURED(error(
+                    "listener",
+                    "There is no certificate for HTTPS yet",
+                    "No certificate is configured, so clients get a self-signed one.",
+                    "Set tls-chain-location and tls-key-location, turn on acme, or add the port to plain-ports.")
+            .withCondition(Problem.SELF_SIGNED)),
+    HTTP3_NEEDS_HTTPS(warning(
+            "http3", "HTTP/3 is not available on {machine}", "HTTP/3 is not served, because it needs HTTPS.", "")),
+    CONSOLE_NEEDS_HTTPS(warning(
+            "console",
+            "The console is not available on {machine}",
+            "The console is not served at {domain}, because it needs HTTPS.",
+            "")),
+    HTTPS_NOT_CONFIGURED(warning(
+            "listener", "HTTPS is off", "No certificates are configured.", "Turn on acme, or set certificates.")),
+    HTTPS_PORT_IS_PLAIN(
+            warning("listener", "HTTPS is off", "Port {port} is served in clear text.", "Remove it from plain-ports."));
+
+    /**
+     * Why a claim is lost. All routes that an application loses for the same reason are reported as one problem.
+     *
+     * @param details the arguments of the code, except for the first one, which names the routes
+     */
+    record Obstacle(RegistryProblem code, List<Object> details) {
+        Problem toProblem(String application, String routes) {
+            return code.about(
+                    application,
+                    Stream.concat(Stream.of(routes), details.stream()).toArray());
+        }
+    }
+
+    private final Definition definition;
+
+    RegistryProblem(Definition definition) {
+        this.definition = definition;
+    }
+
+    @Override
+    public Definition definition() {
+        return definition;
+    }
+
+    Obstacle obstacle(Object... details) {
+        return new Obstacle(this, List.of(details));
+    }
+
+    private static Definition lostClaim(String reason, String hint) {
+        return notRouted("The application claims {routes}, but " + reason, hint);
+    }
+
+    private static Definition leftOut(String message, String hint) {
+        return error(Subject.APPLICATION, "An endpoint of {name} is not used", message, hint);
+    }
+
+    private static Definition notRouted(String message, String hint) {
+        return error(Subject.APPLICATION, "A route of {name} is not served", message, hint);
+    }
+
+    private static Definition ignored(String message, String hint) {
+        return error(Subject.APPLICATION, "A setting of {name} is not applied", message, hint);
+    }
+
+    private static Definition ofMember(String message, String hint) {
+        return error("member", "Applications of {name} are not served", message, hint);
+    }
+
+    private static Definition lockedOut(String message, String hint) {
+        return error(Subject.APPLICATION, "Clients cannot log in to {name}", message, hint);
+    }
+
+    private static Definition notAdded(String message, String hint) {
+        return error(Subject.APPLICATION, "{name} cannot be added", message, hint);
+    }
+
+    /** The message of such a problem comes from its cause. */
+    private static Definition closed(String remedy) {
+        String hint = remedy + " run 'scrimp remove {name}' to leave its requests to other applications.";
+        return warning(Subject.APPLICATION, "{name} stays closed", "", hint).withCondition(Problem.CLOSED);
+    }
+}
