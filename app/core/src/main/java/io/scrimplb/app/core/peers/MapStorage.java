@@ -102,7 +102,7 @@ public final class MapStorage<V> implements TableStorage<V> {
             String key = definition.key().apply(entry);
             V known = entries.get(key);
             int roomNeeded = known == null && countsTowardsLimit.test(entry) ? 1 : 0;
-            if (isExpired.test(entry) || roomNeeded > room) {
+            if (isExpired.test(entry) || roomNeeded > Math.max(0, room)) {
                 continue;
             }
             room -= roomNeeded;
