@@ -54,6 +54,11 @@ final class VipElection {
      */
     private static final List<Integer> REMINDERS = List.of(5, 15, 30);
 
+    private static final long REPEAT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /** How long an announcement is repeated. After a longer outage, the neighbours' caches expire by themselves. */
+    private static final long REPEAT_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     enum Step {
         NONE,
         TAKE,
@@ -61,7 +66,9 @@ final class VipElection {
         RESUME,
         /** The network may have heard of another holder meanwhile. */
         ANNOUNCE,
-        RELEASE
+/** Repeats an announcement that the clients' network may have lost. Hooks are not called, because they report failure. */
+REPEAT,
+RELEASE
     }
 
     private record Received(Member from, VipAdvertisement advertisement, long nanos) {}
@@ -96,7 +103,9 @@ final class VipElection {
     /** When the hook of a member that has fallen silent has ended at the latest. It can outlive its process. */
     private OptionalLong strayHookEnds = OptionalLong.empty();
 
-    private long listenUntil;
+    private long nextRepeat;
+private long repeatUntil;
+private long listenUntil;
     private long tickedNanos;
 
     /**
@@ -199,7 +208,21 @@ final class VipElection {
         forgetSilent(now);
         boolean announce = isReminderDue(now) || contested;
         contested = false;
-        return holds ? keep(self, announce, draining, now) : claim(self, draining, now);
+        Step step = holds ? keep(self, announce, draining, now) : claim(self, draining, now);
+        if (step == Step.TAKE || step == Step.ANNOUNCE) {
+            nextRepeat = now + REPEAT_INTERVAL_NANOS;
+            repeatUntil = now + REPEAT_PERIOD_NANOS;
+        } else if (step == Step.NONE && isRepeatDue(now)) {
+            nextRepeat = now + REPEAT_INTERVAL_NANOS;
+            return Step.REPEAT;
+        }
+        return step;
+    }
+
+    /** Only an undisputed holder repeats itself. A member that cannot be heard may be serving the clients. */
+    private boolean isRepeatDue(long now) {
+        boolean undisputed = holds && fit && !others.isEmpty() && missing.isEmpty() && !hearsHolder();
+        return undisputed && now - nextRepeat >= 0 && repeatUntil - nextRepeat > 0;
     }
 
     /** The figures stand still during a conflict, so that both holders compare the same ones. */

@@ -234,7 +234,7 @@ public final class VirtualIp implements Feature {
             callHook();
         }
         if (holds && kernel != null) {
-            if (ANNOUNCEMENTS.contains(ticksSinceTakeover++)) {
+            if (ANNOUNCEMENTS.contains(ticksSinceTakeover++) || step == VipElection.Step.REPEAT) {
                 announce(kernel);
             } else if (ticks % TICKS_PER_RENEWAL == 0) {
                 kernel.renew();

@@ -3,6 +3,7 @@ package io.scrimplb.app.fleet.vip;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.SimulatedFleet;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.peers.Topic;
 import io.scrimplb.membership.Member;
@@ -22,6 +23,9 @@ class VipElectionTest {
     private final SimulatedNetwork network = new SimulatedNetwork();
     private long now;
     private boolean probes;
+
+/** Whether repeated announcements arrive. Most tests must pass without them. */
+private boolean repeatsArrive;
     /** Whether clients send something, to the one that is announced. */
     private boolean busy;
     /** Every change of a holder. */
@@ -70,7 +74,10 @@ class VipElectionTest {
             for (Balancer each : all) {
                 if (each.runs) {
                     VipElection.Step step = each.election.tick(each.member.id(), each.fit, false, now);
-                    if (each.plugged && (step == VipElection.Step.TAKE || step == VipElection.Step.ANNOUNCE)) {
+                    if (step == VipElection.Step.REPEAT) {
+step = repeatsArrive ? VipElection.Step.ANNOUNCE : VipElection.Step.NONE;
+}
+if (each.plugged && (step == VipElection.Step.TAKE || step == VipElection.Step.ANNOUNCE)) {
                         announced = each.member.id();
                     }
                     if (step != VipElection.Step.NONE && step != VipElection.Step.ANNOUNCE) {
@@ -296,7 +303,21 @@ class VipElectionTest {
     @ValueSource(booleans = {false, true})
     void afterAnyTroubleExactlyOneHoldsItAndTheNetworkKnowsWhich(boolean withProbes) {
         probes = withProbes;
-        long seed = Long.getLong("scrimp.test.seed", 22);
+        checkHistory(22);
+    }
+
+    /** In many of these histories, the holder announces itself while it is cut off from the clients but not from its peers. */
+    @Test
+    void theNetworkLearnsTheHolderEvenIfItsAnnouncementWasLost() {
+        SimulatedFleet.seeds(3).forEach(seed -> {
+            VipElectionTest history = new VipElectionTest();
+            history.probes = true;
+            history.repeatsArrive = true;
+            history.checkHistory(seed);
+        });
+    }
+
+    private void checkHistory(long seed) {
         Random random = new Random(seed);
         List.of("a", "b", "c").forEach(id -> new Balancer(id, 100 + random.nextInt(2)));
         for (int round = 0; round < 200; round++) {
