@@ -66,9 +66,9 @@ final class VipElection {
         RESUME,
         /** The network may have heard of another holder meanwhile. */
         ANNOUNCE,
-/** Repeats an announcement that the clients' network may have lost. Hooks are not called, because they report failure. */
-REPEAT,
-RELEASE
+        /** Repeats an announcement that the clients' network may have lost. Hooks are not called, because they report failure. */
+        REPEAT,
+        RELEASE
     }
 
     private record Received(Member from, VipAdvertisement advertisement, long nanos) {}
@@ -104,8 +104,8 @@ RELEASE
     private OptionalLong strayHookEnds = OptionalLong.empty();
 
     private long nextRepeat;
-private long repeatUntil;
-private long listenUntil;
+    private long repeatUntil;
+    private long listenUntil;
     private long tickedNanos;
 
     /**

@@ -24,8 +24,8 @@ class VipElectionTest {
     private long now;
     private boolean probes;
 
-/** Whether repeated announcements arrive. Most tests must pass without them. */
-private boolean repeatsArrive;
+    /** Whether repeated announcements arrive. Most tests must pass without them. */
+    private boolean repeatsArrive;
     /** Whether clients send something, to the one that is announced. */
     private boolean busy;
     /** Every change of a holder. */
@@ -75,9 +75,9 @@ private boolean repeatsArrive;
                 if (each.runs) {
                     VipElection.Step step = each.election.tick(each.member.id(), each.fit, false, now);
                     if (step == VipElection.Step.REPEAT) {
-step = repeatsArrive ? VipElection.Step.ANNOUNCE : VipElection.Step.NONE;
-}
-if (each.plugged && (step == VipElection.Step.TAKE || step == VipElection.Step.ANNOUNCE)) {
+                        step = repeatsArrive ? VipElection.Step.ANNOUNCE : VipElection.Step.NONE;
+                    }
+                    if (each.plugged && (step == VipElection.Step.TAKE || step == VipElection.Step.ANNOUNCE)) {
                         announced = each.member.id();
                     }
                     if (step != VipElection.Step.NONE && step != VipElection.Step.ANNOUNCE) {
