@@ -28,7 +28,7 @@ END
 in_shell() { on bare runuser --login admin --command "$1" 2>&1; }
 main_pid() { on bare systemctl show --value --property MainPID scrimplb; }
 blog() { on bare curl --silent --show-error --fail --max-time 20 https://blog.example.com/; }
-has_no_warning() { ! grep -iE 'warning[]:]|NoClassDefFound|ClassNotFound|no archive of classes|did not run' <<<"$2" || fail "$1 warns"; }
+has_no_warning() { ! grep -iE 'warning[]:]|NoClassDefFound|ClassNotFound|cannot use a class data archive|did not run' <<<"$2" || fail "$1 warns"; }
 
 check_three_commands() {
   local output
@@ -38,7 +38,7 @@ check_three_commands() {
   has_no_warning "the archive" "$output $(journal bare scrimplb)"
   same "user of the load balancer" scrimplb "$(on bare ps -o user:32= -p "$(main_pid)")"
   has "options of the load balancer" -XX:MaxDirectMemorySize "$(on bare ps -ww -o args= -p "$(main_pid)")"
-  has "archive of classes" /var/cache/scrimplb/classes- "$(on bare cat "/proc/$(main_pid)/maps")"
+  has "class data archive" /var/cache/scrimplb/classes- "$(on bare cat "/proc/$(main_pid)/maps")"
   has "sudo scrimp status" blog "$(in_shell 'sudo scrimp status')"
   quietly on bare systemctl enable --now scrimplb-backend
   await "the backend" in_shell 'sudo scrimp healthcheck --admin-address 127.0.0.1:9495'
@@ -78,7 +78,7 @@ check_archive_upgrade() {
   boot bare
   await "an answer after a reboot" prints Hello blog
 
-  has "the package beside the archive" "has the archive" "$(in_shell 'sudo dpkg --unpack scrimplb_*.deb' || true)"
+  has "the package beside the archive" "already installed from the archive" "$(in_shell 'sudo dpkg --unpack scrimplb_*.deb' || true)"
   quietly in_shell 'sudo scrimp-*/install --remove'
   same "processes after the removal" "" "$(on bare pgrep -a java || true)"
   same "files after the removal" "" "$(on bare find /usr/local /var/cache -iname '*scrimp*')"

@@ -212,8 +212,8 @@ check_upgrade() {
   before=$(property scrimplb MainPID; property scrimplb-backend MainPID)
   break_configuration
   output=$(on server apt-get install -y --reinstall /home/admin/newer.deb 2>&1) || fail "the second upgrade: $output"
-  has "an upgrade with a wrong configuration" "the load balancer still runs in the old version" "$output"
-  has "an upgrade with a wrong configuration" "the new backend does not run" "$output"
+  has "an upgrade with a wrong configuration" "the load balancer is still running the old version" "$output"
+  has "an upgrade with a wrong configuration" "the upgraded backend is not running" "$output"
   same "the processes after this upgrade" "$before" "$(property scrimplb MainPID; property scrimplb-backend MainPID)"
   same "the answer after this upgrade" Hello "$(get "$site/")"
   echo "$edited" >"$(config scrimp.json)"

@@ -17,8 +17,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.app }} has no endpoint that is fit for requests"
-          description: "Clients of {{ $labels.instance }} get errors. 'scrimp doctor' there says what to do."
+          summary: "{{ $labels.app }} has no usable endpoint"
+          description: "Clients of {{ $labels.instance }} get errors. Run 'scrimp doctor' there to find the cause."
 
       - alert: ScrimpApplicationErrors
         expr: |
@@ -34,7 +34,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.app }} fail"
-          description: "scrimp_errors_total shows the causes that the load balancer found. The others come from the application."
+          description: "scrimp_errors_total shows the causes that the load balancer found. Other errors come from the application."
 
       - alert: ScrimpEndpointDown
         expr: |
@@ -46,7 +46,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.backend }} of {{ $labels.app }} gets no requests"
-          description: "It fails or does not answer. The other endpoints have its load."
+          description: "The endpoint is failing or not responding. The other endpoints have taken over its load."
 
       - alert: ScrimpCertificateNotRenewed
         expr: min by (certificate) (scrimp_certificate_expiry_seconds) < 7 * 86400
@@ -55,7 +55,7 @@ groups:
           severity: warning
         annotations:
           summary: "The certificate {{ $labels.certificate }} {{ if ge $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}"
-          description: "'scrimp status' says why it was not renewed."
+          description: "Run 'scrimp status' to see why it was not renewed."
 
       - alert: ScrimpLoadBalancerLost
         expr: |
@@ -75,7 +75,7 @@ groups:
           severity: warning
         annotations:
           summary: "The shared configuration was changed on both sides of a partition"
-          description: "Only the later change counts. Decide at /api/v1/config of a load balancer."
+          description: "Only the later change is in effect. Resolve the conflict at /api/v1/config on a load balancer."
 
       - alert: ScrimpDatabaseNotPushing
         expr: scrimp_config_way{way="push"} == 0
@@ -84,4 +84,4 @@ groups:
           severity: warning
         annotations:
           summary: "The database does not push its changes to {{ $labels.instance }}"
-          description: "It goes on serving. 'scrimp status' there says why."
+          description: "The load balancer is still serving. Run 'scrimp status' there to see the cause."

@@ -89,7 +89,7 @@ final class BackgroundTrials implements VersionProbes {
             try {
                 loop.executor().schedule(this::scan, delayMillis, TimeUnit.MILLISECONDS);
             } catch (RejectedExecutionException e) {
-                log.debug("the proxy has stopped, and tries no endpoints");
+                log.debug("not probing endpoints, because the proxy has stopped");
             } catch (Error e) {
                 FailFastLoops.escalate(e);
             }
@@ -120,7 +120,7 @@ final class BackgroundTrials implements VersionProbes {
             });
         } catch (RuntimeException e) {
             // An exception would end the scans, and no endpoint would come back any more.
-            log.debug("could not try endpoints", e);
+            log.debug("could not probe endpoints", e);
         } catch (Error e) {
             FailFastLoops.escalate(e);
         }

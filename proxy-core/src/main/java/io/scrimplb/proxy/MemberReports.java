@@ -220,7 +220,7 @@ public final class MemberReports {
                 });
             }
         } catch (RejectedExecutionException e) {
-            LOG.trace("the proxy was closed meanwhile");
+            LOG.trace("the proxy has already been closed");
         }
     }
 

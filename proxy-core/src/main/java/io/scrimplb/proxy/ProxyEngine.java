@@ -138,7 +138,7 @@ public final class ProxyEngine implements ProxyServer {
     @Override
     public synchronized List<SpecProblem> apply(ProxySpec wanted) {
         if (closed || context.draining()) {
-            throw new IllegalStateException("the proxy stops or has stopped");
+            throw new IllegalStateException("the proxy is stopping or has stopped");
         }
         CompiledSpec next = compiled.next(wanted);
         List<SpecProblem> problems = new ArrayList<>(next.problems());

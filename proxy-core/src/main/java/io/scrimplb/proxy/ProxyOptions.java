@@ -33,7 +33,7 @@ public record ProxyOptions(
     public ProxyOptions {
         if (eventLoops < 1 || drainPatience.isNegative()) {
             throw new IllegalArgumentException(
-                    "a proxy needs at least one event loop, and a drain patience of zero or more");
+                    "a proxy needs at least one event loop, and a non-negative drain timeout");
         }
         filters = List.copyOf(filters);
     }

@@ -80,7 +80,8 @@ final class UpstreamCompiler {
             problems.add(new SpecProblem(
                     SpecProblem.Kind.UPSTREAM,
                     name,
-                    "is not served, because its filters work only with HTTP; remove all but allow and deny"));
+                    "is not served, because its filters work only with HTTP; remove all filters except"
+                            + " allow and deny"));
             specs = List.of();
         }
         Optional<HealthCheckSpec> common =

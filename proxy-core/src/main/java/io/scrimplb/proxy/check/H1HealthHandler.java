@@ -77,7 +77,7 @@ final class H1HealthHandler extends ChannelInboundHandlerAdapter {
             end = H1Resources.headEnd(head, 0, length);
         }
         if (length == MAX_HEAD_BYTES) {
-            fail(ctx, "the head of the response is too large");
+            fail(ctx, "the response header is too large");
         }
     }
 
@@ -88,7 +88,7 @@ final class H1HealthHandler extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        check.failed("the connection ended before a response");
+        check.failed("the connection was closed before a response arrived");
     }
 
     @Override

@@ -86,7 +86,7 @@ final class H2HealthHandler extends ByteToMessageDecoder {
     public void channelInactive(ChannelHandlerContext ctx) throws Exception {
         // Decodes what is left.
         super.channelInactive(ctx);
-        check.failed("the connection ended before a response");
+        check.failed("the connection was closed before a response arrived");
     }
 
     @Override

@@ -134,7 +134,7 @@ public final class HealthRequest {
         } else {
             String expected =
                     check.expectedStatus().stream().map(StatusRange::toString).collect(Collectors.joining(", "));
-            report(CheckResult.failed(request() + " answered " + status + " and not " + expected));
+            report(CheckResult.failed(request() + " returned " + status + " instead of " + expected));
         }
     }
 

@@ -364,8 +364,8 @@ final class DestinationCheck {
         @Override
         public @Nullable LocalReply preview(FilteredRequest request) {
             String substitute = route.upstream().levelsBelow() > 0
-                    ? "if a child leads the request to another path, the filters for that path"
-                    : "if an index file or the fallback answers, the filters for that file";
+                    ? "the filters for the rewritten path, if a child load balancer rewrites the request"
+                    : "the filters for the index or fallback file, if one is served";
             ParsedRequest.of(request).explain(() -> substitute + " apply too");
             return null;
         }

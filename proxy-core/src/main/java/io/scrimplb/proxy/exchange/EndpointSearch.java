@@ -374,7 +374,7 @@ public final class EndpointSearch {
         Endpoint endpoint = attempt.endpoint();
         if (upstream().counters().shouldLogFault(fault, resources.loop().now())) {
             log.warn(
-                    "refused a response of {} at {}, which is not valid HTTP: {}{}; correct the application",
+                    "rejected a response from {} at {}, which is not valid HTTP: {}{}; fix the application",
                     upstream().name(),
                     endpoint == null ? "?" : endpoint.shown(),
                     fault,

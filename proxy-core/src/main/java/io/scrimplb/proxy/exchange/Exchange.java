@@ -653,7 +653,7 @@ public final class Exchange {
         if (progress.responseStarted() || (progress.hasInterims() && facts.modern)) {
             fail(LocalReply.UPSTREAM_RESET);
         } else if (connection.answering()) {
-            badResponse("the connection ended inside the head", "");
+            badResponse("the connection was closed in the middle of the response header", "");
         } else if (!request.mayResend(connection.untouched())) {
             fail(LocalReply.UPSTREAM_RESET);
         } else {
@@ -1014,7 +1014,7 @@ public final class Exchange {
         private Connector connector(EndpointProtocol protocol) {
             Connector found = connectors.get(protocol);
             if (found == null) {
-                throw new IllegalStateException("no connections to endpoints that speak " + protocol);
+                throw new IllegalStateException("connections to " + protocol + " endpoints are not supported");
             }
             return found;
         }

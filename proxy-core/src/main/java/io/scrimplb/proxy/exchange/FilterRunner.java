@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * event loop; not thread-safe.
  */
 final class FilterRunner extends ParsedRequest {
-    private static final String TOO_LATE = "a FilteredRequest is used after its filter has returned";
+    private static final String TOO_LATE = "a FilteredRequest was used after its filter returned";
 
     private final ExchangeResources resources;
     private final Loop loop;
@@ -435,7 +435,7 @@ final class FilterRunner extends ParsedRequest {
     @Override
     public HeldRequest suspend(Runnable abandoned) {
         if (held != null || reply != null) {
-            throw new IllegalStateException("the request waits already, or is answered");
+            throw new IllegalStateException("the request has already been suspended or answered");
         }
         HeldRequest waiting = new HeldRequest(loop, head().copy(), abandoned);
         held = waiting;

@@ -114,7 +114,7 @@ public final class RequestPreview extends ParsedRequest {
             return;
         }
         for (RequestFilter filter = check.next(); filter != null; filter = check.next()) {
-            if (!passes(filter, true, "protects the path to which the request leads")) {
+            if (!passes(filter, true, "protects the path that the request resolves to")) {
                 return;
             }
         }
@@ -235,7 +235,7 @@ public final class RequestPreview extends ParsedRequest {
 
     @Override
     public void useErrorPages(ErrorPagesFilter pages) {
-        otherEffects.add("has pages for the errors "
+        otherEffects.add("provides error pages for "
                 + pages.pages().stream().map(page -> page.statuses().toString()).collect(Collectors.joining(", ")));
     }
 

@@ -261,7 +261,7 @@ final class ResponderStream implements EndpointStream {
 
     @Override
     public EndpointState endpoint() {
-        throw new IllegalStateException("a responder is no endpoint of an upstream");
+        throw new IllegalStateException("a responder is not an endpoint of an upstream");
     }
 
     /** The responder's side. */
@@ -294,7 +294,7 @@ final class ResponderStream implements EndpointStream {
         @Override
         public void sendHead(int status, List<HttpHeader> headers, long contentLength) {
             checkTurn();
-            check(!headSent, "the head has been sent already");
+            check(!headSent, "the response head has already been sent");
             ResponseHead head = resources.responseHead();
             head.set(status, headers, contentLength);
             headSent = true;
@@ -316,7 +316,7 @@ final class ResponderStream implements EndpointStream {
                 ByteBuf part = response.take(copy, TightAllocator.INSTANCE);
                 if (copy.isReadable()) {
                     ReferenceCountUtil.release(part);
-                    throw new IllegalStateException("the body is longer than announced");
+                    throw new IllegalStateException("the body is longer than its declared length");
                 }
                 forward(part);
             } catch (MalformedBodyException e) {
@@ -330,7 +330,7 @@ final class ResponderStream implements EndpointStream {
         @Override
         public void end() {
             if (takesBody()) {
-                check(response.awaitsEnd(), "the body is shorter than announced");
+                check(response.awaitsEnd(), "the body is shorter than its declared length");
                 forward(response.end(TrailerFields.NONE, TightAllocator.INSTANCE));
             }
         }
@@ -375,7 +375,7 @@ final class ResponderStream implements EndpointStream {
 
         private boolean takesBody() {
             checkTurn();
-            check(headSent, "send the head first");
+            check(headSent, "the response head must be sent first");
             return exchange != null;
         }
 

@@ -251,7 +251,7 @@ final class ResponsePipeline implements ResponseStage.Response {
     }
 
     private ByteBuf output() {
-        return Objects.requireNonNull(output, "a transformer writes after its call has returned");
+        return Objects.requireNonNull(output, "a transformer wrote data after its call returned");
     }
 
     private void measure() {
@@ -317,6 +317,6 @@ final class ResponsePipeline implements ResponseStage.Response {
     }
 
     private HeaderEdits edits() {
-        return Objects.requireNonNull(edits, "the head of the response has been sent");
+        return Objects.requireNonNull(edits, "the response head has already been sent");
     }
 }

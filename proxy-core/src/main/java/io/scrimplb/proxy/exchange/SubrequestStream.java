@@ -198,7 +198,7 @@ final class SubrequestStream implements ClientStream {
     @Override
     public void upgraded(
             ResponseHead head, ByteRelay.Events upgrade, EndpointStream endpoint, ByteBuf afterHead, long idleNanos) {
-        throw new IllegalStateException("a subrequest asks for no upgrade");
+        throw new IllegalStateException("a subrequest cannot be upgraded");
     }
 
     @Override

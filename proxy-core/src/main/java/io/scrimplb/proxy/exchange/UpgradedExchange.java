@@ -30,7 +30,7 @@ final class UpgradedExchange implements ByteRelay.Events {
      */
     static @Nullable String fault(ResponseHead head, RequestFacts facts, boolean requestSent) {
         if (facts.isQuestion || !facts.askedFor(head)) {
-            return "an upgrade nobody asked for";
+            return "an upgrade that the client did not request";
         }
         // The rest of the body would come before the first bytes of the new protocol (RFC 9110, 7.8).
         return requestSent ? null : "an upgrade before the end of the request";

@@ -72,7 +72,7 @@ public final class Explainer {
 
     private static void adviseUnban(InetAddress client, ExplanationBuilder steps) {
         steps.advise(
-                List.of("'scrimp bans " + client.getHostAddress() + "' shows the ban, and 'scrimp unban' ends it."));
+                List.of("'scrimp bans " + client.getHostAddress() + "' shows the ban, and 'scrimp unban' lifts it."));
     }
 
     /** A connection whose bytes are not read. */
@@ -81,7 +81,7 @@ public final class Explainer {
         if (!upstream.admits(request.client(), host)) {
             steps.end(
                     Fate.Kind.NO_CONNECTION,
-                    "the filter allow or deny of " + upstream.name()
+                    "the allow or deny filter of " + upstream.name()
                             + (request.isUdp() ? " drops the datagrams" : " closes the connections")
                             + " of this client");
             return;
@@ -103,8 +103,8 @@ public final class Explainer {
             }
         } else if (tls || request.scheme().equals("tcp")) {
             String speaks = tls ? "https" : "http";
-            steps.end(LocalReply.badRequest(
-                    "this port speaks " + speaks + ", and the request came " + (tls ? "in clear text" : "as raw TCP")));
+            steps.end(LocalReply.badRequest("this port expects " + speaks + ", but the request was sent "
+                    + (tls ? "in clear text" : "as raw TCP")));
             steps.advise(listeners.elsewhere(request));
             return;
         }
@@ -123,7 +123,7 @@ public final class Explainer {
         ServerCertificate certificate = snapshot.certificates().find(hello);
         if (certificate == null) {
             steps.end(Fate.Kind.NO_HANDSHAKE, "the load balancer has no certificate, so the TLS handshake fails");
-            steps.advise(List.of("Configure a certificate, or let the load balancer get one by ACME."));
+            steps.advise(List.of("Configure a certificate, or let the load balancer obtain one through ACME."));
             return false;
         }
         steps.certificate(certificate);

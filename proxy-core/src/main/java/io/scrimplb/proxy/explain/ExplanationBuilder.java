@@ -75,7 +75,9 @@ final class ExplanationBuilder {
             LocalReply reply = one.reply();
             filters.add(new FilterStep(one.name(), one.route(), effect(one), reply == null && !one.suspends()));
             if (one.suspends()) {
-                end(Fate.Kind.WAITS, "the filter " + one.name() + " lets the request wait and then decides about it");
+                end(
+                        Fate.Kind.WAITS,
+                        "the filter " + one.name() + " holds the request while it decides whether to allow it");
             }
         }
     }
@@ -86,7 +88,7 @@ final class ExplanationBuilder {
         if (reply != null) {
             effects.add("answers " + text(reply));
         } else if (filter.suspends()) {
-            effects.add("lets the request wait");
+            effects.add("contains the request");
         } else {
             edits("request", filter.requestEdits(), effects);
             edits("response", filter.responseEdits(), effects);
@@ -148,12 +150,12 @@ final class ExplanationBuilder {
             boolean fit = chosen.stream().anyMatch(Endpoint::fit);
             end(
                     fit ? Fate.Kind.FORWARDED : Fate.Kind.TRIED,
-                    where + (fit ? "" : ", although something speaks against all its endpoints"));
+                    where + (fit ? "" : " anyway, because none of its endpoints is healthy"));
             return;
         }
         LocalReply late = preview.isFull() ? LocalReply.OVERLOADED : LocalReply.NO_ENDPOINT;
         if (request.isUdp()) {
-            end(Fate.Kind.NO_CONNECTION, "is dropped, because no endpoint of " + name + " takes a new flow");
+            end(Fate.Kind.NO_CONNECTION, "is dropped, because no endpoint of " + name + " is accepting new flows");
         } else if (!preview.mayWait()) {
             end(late);
         } else {
@@ -188,7 +190,7 @@ final class ExplanationBuilder {
     Explanation build() {
         Fate end = fate;
         if (end == null) {
-            throw new IllegalStateException("the request has no end");
+            throw new IllegalStateException("the request is incomplete");
         }
         return new Explanation(
                 request.url(), listener, certificate, filters, route, otherRoutes, upstream, end, advice);

@@ -33,11 +33,12 @@ public record HypotheticalRequest(
             throw new IllegalArgumentException("the URL has no valid port");
         }
         if ((method + host + target).chars().anyMatch(c -> c <= ' ' || c > '~')) {
-            throw new IllegalArgumentException("the method and the URL may contain only ASCII without blanks");
+            throw new IllegalArgumentException(
+                    "the method and the URL may contain only ASCII characters, without spaces");
         }
         for (String line : headers) {
             if (line.indexOf(':') < 1 || line.chars().anyMatch(c -> c < ' ' && c != '\t')) {
-                throw new IllegalArgumentException("a header needs the form 'Name: value'");
+                throw new IllegalArgumentException("a header must have the form 'Name: value'");
             }
         }
     }

@@ -35,7 +35,7 @@ import java.util.Set;
  * shares are those of the real policy, whatever it is. Any thread; not thread-safe.
  */
 final class UpstreamPreview {
-    private static final String FEWEST = "the one with the fewest requests in flight for its weight";
+    private static final String FEWEST = "the endpoint with the fewest requests in flight relative to its weight";
 
     /** The error of a share is then 1 % at most in 19 of 20 cases. */
     private static final int CHOICES = 10_000;
@@ -174,10 +174,10 @@ final class UpstreamPreview {
             all.add(new Objection("other-version", "this request goes to another version", Optional.empty()));
         }
         if (pick.isFull(endpoint)) {
-            all.add(new Objection("full", "has as many requests in flight as it may have", Optional.empty()));
+            all.add(new Objection("full", "has reached its limit of requests in flight", Optional.empty()));
         }
         if (state.health().stall().isStalled()) {
-            all.add(new Objection("silent", "lets requests wait at the moment", Optional.empty()));
+            all.add(new Objection("silent", "is currently slow to respond", Optional.empty()));
         }
         SlowStart start = state.slowStart();
         long now = System.nanoTime();
@@ -193,23 +193,23 @@ final class UpstreamPreview {
 
     private static String reason(EndpointFact fact, EndpointHealth health) {
         return switch (fact) {
-            case SUSPECTED -> "the cluster doubts that its member is still there";
-            case LEAVING -> "its member is about to leave";
-            case DRAINING -> "a person takes it out of service";
-            case HELD -> "its member holds its requests for a moment";
-            case SLEEPING -> "sleeps, and its member starts it for the next request";
-            case WAITING -> "its version must not serve beside the one that serves now";
+            case SUSPECTED -> "its machine may have failed";
+            case LEAVING -> "its machine is leaving the cluster";
+            case DRAINING -> "is being drained by an operator";
+            case HELD -> "its machine has asked for requests to be held briefly";
+            case SLEEPING -> "is asleep, and will be started by the next request";
+            case WAITING -> "its version may not serve alongside the current version";
             case UNCHECKED -> "has not passed its health check yet";
-            case DISABLED -> "a person has switched it off";
+            case DISABLED -> "was disabled by an operator";
             case EJECTED ->
                 health.ejection()
                         .ejection()
                         .map(ejected -> ejected.reason().description())
-                        .orElse("was put aside after failures");
+                        .orElse("was ejected after failures");
             case UNHEALTHY ->
                 health.failedCheck()
                         .map(failed -> "fails its health checks: " + failed.reason())
-                        .orElse("fails the health checks of its member");
+                        .orElse("fails the health checks run by its own machine");
         };
     }
 
@@ -220,37 +220,37 @@ final class UpstreamPreview {
     private static String describePolicy(
             BalancePolicy policy, String cookie, RequestView request, Optional<Rating> rating) {
         if (policy instanceof BalancePolicy.RoundRobin) {
-            return "one after another, in proportion to their weights";
+            return "each endpoint in turn, in proportion to its weight";
         } else if (policy instanceof BalancePolicy.RandomChoice) {
-            return "at random, in proportion to their weights";
+            return "a random endpoint, in proportion to its weight";
         } else if (policy instanceof BalancePolicy.LeastConnections) {
             return FEWEST;
         } else if (policy instanceof BalancePolicy.TwoChoices) {
-            return "the next in turn, unless a random second one will probably answer sooner";
+            return "the next endpoint in turn, unless a randomly chosen alternative is likely to respond sooner";
         } else if (policy instanceof BalancePolicy.Latency) {
-            return "the one that will probably answer soonest";
+            return "the endpoint that is likely to respond soonest";
         } else if (policy instanceof BalancePolicy.Hash hash) {
             return hash(hash.key(), request);
         } else if (policy instanceof BalancePolicy.Sticky sticky) {
             return sticky(sticky, cookie, request, rating);
         }
         return rating.filter(known -> known.measure() == Rating.Measure.RESOURCE_USE)
-                .map(known -> "the one whose free CPU and memory fit the request best")
+                .map(known -> "the endpoint whose free CPU and memory fit the request best")
                 .orElse(FEWEST + ", because not all members report their CPU and memory");
     }
 
     private static String hash(HashKey key, RequestView request) {
         return switch (key.source()) {
-            case CLIENT -> "always the same one for the client's address";
-            case PATH -> "always the same one for the path";
+            case CLIENT -> "always the same endpoint for the client's address";
+            case PATH -> "always the same endpoint for the path";
             case HEADER ->
                 request.header(key.name()) == null
-                        ? "any one, because the request has no header " + key.name()
-                        : "always the same one for this value of the header " + key.name();
+                        ? "any endpoint, because the request has no header " + key.name()
+                        : "always the same endpoint for this value of the header " + key.name();
             case COOKIE ->
                 request.cookie(key.name()) == null
-                        ? "any one, because the request has no cookie " + key.name()
-                        : "always the same one for this value of the cookie " + key.name();
+                        ? "any endpoint, because the request has no cookie " + key.name()
+                        : "always the same endpoint for this value of the cookie " + key.name();
         };
     }
 
@@ -259,6 +259,6 @@ final class UpstreamPreview {
         String first = describePolicy(policy.first(), cookie, request, rating);
         return request.cookie(cookie) == null
                 ? "a new client without the cookie " + cookie + ", so " + first
-                : "the one that the cookie " + cookie + " names; if that cannot be used, " + first;
+                : "the endpoint named in the cookie " + cookie + "; if it is unavailable, " + first;
     }
 }

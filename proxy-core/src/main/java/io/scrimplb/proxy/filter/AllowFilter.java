@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /** Refuses clients by their network: those outside for {@code allow}, those inside for {@code deny}. */
 final class AllowFilter implements RequestFilter {
     private static final LocalReply REFUSAL =
-            new LocalReply(403, ErrorCause.NOT_ALLOWED, "your address may not use this application", 0);
+            new LocalReply(403, ErrorCause.NOT_ALLOWED, "your address is not allowed to access this application", 0);
 
     private final TrustedNetworks networks;
     private final boolean allows;

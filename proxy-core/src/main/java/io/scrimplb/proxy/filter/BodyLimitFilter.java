@@ -19,7 +19,7 @@ public record BodyLimitFilter(long bytes) implements RequestFilter {
     @Override
     public void validate() {
         if (bytes < 1 || bytes > MAX_BYTES) {
-            throw new IllegalArgumentException("the limit for bodies is not between 1 byte and 1 TiB");
+            throw new IllegalArgumentException("the body size limit must be between 1 byte and 1 TiB");
         }
     }
 

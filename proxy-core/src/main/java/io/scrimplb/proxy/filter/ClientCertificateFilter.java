@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
  * host the connection or its TLS session was made.
  */
 final class ClientCertificateFilter implements RequestFilter {
-    private static final LocalReply CLEAR_TEXT = refusal("this application needs https and a client certificate");
-    private static final LocalReply MISSING = refusal("this application needs a client certificate");
+    private static final LocalReply CLEAR_TEXT = refusal("this application requires https and a client certificate");
+    private static final LocalReply MISSING = refusal("this application requires a client certificate");
     private static final LocalReply EXPIRED = refusal("the client certificate has expired, or is not valid yet");
     private static final LocalReply UNTRUSTED = refusal("this application does not accept the client certificate");
     private static final LocalReply BELOW_PARENT = new LocalReply(
             503,
             ErrorCause.BAD_FILTER,
-            "only the top of a tree of load balancers can ask for a client certificate - move the filter there",
+            "only the top load balancer in a tree can ask for a client certificate - move the filter there",
             0);
     private static final HeaderEdit NO_CHAIN = HeaderEdit.remove(ClientCertificateSpec.CHAIN_HEADER);
 
@@ -75,7 +75,7 @@ final class ClientCertificateFilter implements RequestFilter {
 
     @Override
     public @Nullable LocalReply preview(FilteredRequest request) {
-        ParsedRequest.of(request).explain(() -> "lets only clients with a trusted certificate pass");
+        ParsedRequest.of(request).explain(() -> "allows only clients with a trusted certificate");
         return request.secure() ? null : CLEAR_TEXT;
     }
 }

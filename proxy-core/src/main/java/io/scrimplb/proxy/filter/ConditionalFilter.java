@@ -28,7 +28,7 @@ final class ConditionalFilter implements RequestFilter {
     private final boolean decidesAccess;
 
     private final Verdict applies;
-    private final Verdict undecided = new Verdict(REFUSAL, "programs read this path in different ways");
+    private final Verdict undecided = new Verdict(REFUSAL, "the path is ambiguous");
     private final Verdict preflight = new Verdict(Preflight.FILTER, "skipped for this OPTIONS request");
 
     /** The conditions as they are written, for the path that the client sends. */
@@ -52,8 +52,8 @@ final class ConditionalFilter implements RequestFilter {
             return action != null
                     ? reason.toString()
                     : reason instanceof Integer index
-                            ? "skipped, because unless[" + index + "] fits"
-                            : "skipped, because when." + reason + " does not fit";
+                            ? "skipped, because unless[" + index + "] matches"
+                            : "skipped, because when." + reason + " does not match";
         }
     }
 
@@ -73,7 +73,7 @@ final class ConditionalFilter implements RequestFilter {
                         .map(condition -> new ConditionMatcher(condition, ConditionMatcher.Reading.NARROW))
                         .toList());
         this.filter = filter;
-        this.applies = new Verdict(filter, "its condition fits");
+        this.applies = new Verdict(filter, "its condition matches");
         this.readsPath = written.when.readsPath() || written.unless.stream().anyMatch(ConditionMatcher::readsPath);
         this.decidesAccess = spec.filter().protection() == Protection.ACCESS;
         if (protects) {

@@ -161,10 +161,10 @@ public final class FilterChain {
         }
         if (!knowsAllRewrites && ordered.stream().anyMatch(FilterChain::protectsPaths)) {
             throw new IllegalArgumentException(
-                    "a load balancer below this one has not listed all of its rewrites, so single paths cannot be protected here."
-                            + " If it runs an older version, upgrade it. Otherwise it rewrites more than "
-                            + ChildRewrites.MAX_PREFIXES
-                            + " prefixes, or very long ones: protect the paths next to the application, or split the application");
+                    "a child load balancer has not reported all of its rewrites, so individual paths"
+                            + " cannot be protected here. If it runs an older version, upgrade it. Otherwise it"
+                            + " rewrites more than " + ChildRewrites.MAX_PREFIXES
+                            + " prefixes, or very long ones: protect the paths on the child, or split the application");
         }
         checkSize(ordered, rewrites.size());
         List<RequestFilter> filters = new ArrayList<>(specs.size());
@@ -249,14 +249,15 @@ public final class FilterChain {
         }
         if (protectedPaths * rewrites > MAX_REWRITTEN_PATHS) {
             throw new IllegalArgumentException(
-                    "the number of rewrites times the number of paths in protecting filters is over "
-                            + MAX_REWRITTEN_PATHS + "; split the application");
+                    "the number of rewrites multiplied by the number of protected paths exceeds " + MAX_REWRITTEN_PATHS
+                            + "; split the application");
         }
     }
 
     private static RequestFilter compile(FilterSpec spec, String place, ClientRates rates) {
         if (spec instanceof RequestFilter && spec instanceof Responder) {
-            throw new IllegalArgumentException("an object cannot be both a filter and a responder; use two");
+            throw new IllegalArgumentException(
+                    "an object cannot be both a filter and a responder; use separate objects");
         } else if (spec instanceof RequestFilter filter) {
             filter.validate();
             return filter;

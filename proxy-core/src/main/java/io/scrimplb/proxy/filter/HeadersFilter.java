@@ -58,7 +58,7 @@ final class HeadersFilter implements RequestFilter {
         ValueTemplate template = ValueTemplate.parse(value);
         if (HeaderField.namesClient(HeaderEdit.kind(name)) && !(replaces && value.equals(ValueTemplate.CLIENT))) {
             throw new IllegalArgumentException(
-                    name + " names the client; it can only be removed, or set to " + ValueTemplate.CLIENT);
+                    name + " identifies the client; it can only be removed, or set to " + ValueTemplate.CLIENT);
         }
         String constant = template.constant();
         return constant == null

@@ -61,7 +61,7 @@ public final class HttpsRedirectFilter implements RequestFilter {
         }
         // After 308 the client repeats its method (RFC 9110, 15.4).
         int status = head.methodIs("GET") || head.methodIs("HEAD") ? 301 : 308;
-        return LocalReply.of(status, "text/plain", "this is served by https\n")
+        return LocalReply.of(status, "text/plain", "redirecting to https\n")
                 .withHeader("Location", location.toString());
     }
 }

@@ -64,7 +64,9 @@ final class Preflight implements RequestFilter {
     public @Nullable LocalReply apply(FilteredRequest filtered) {
         ParsedRequest request = ParsedRequest.of(filtered);
         if (request.rewrite().markPreflight()) {
-            request.explain(() -> "the application gets no query, and the client only the status and the CORS headers");
+            request.explain(
+                    () -> "the query is not sent to the application, and the client receives only the status and the"
+                            + " CORS headers");
             REQUEST_EDITS.forEach(request::editRequest);
             CREDENTIALS.stream()
                     .filter(name -> !request.head().values(name).isEmpty())

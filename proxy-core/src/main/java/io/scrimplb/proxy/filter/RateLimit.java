@@ -33,10 +33,10 @@ public final class RateLimit {
 
     RateLimit(String place, RateLimitSpec spec, ClientRates rates, SecretHash hash) {
         if (spec.requests() < 1 || spec.requests() > MAX_REQUESTS || spec.burst() < 1 || spec.burst() > MAX_REQUESTS) {
-            throw new IllegalArgumentException("a rate limit needs between 1 and 1,000,000 requests");
+            throw new IllegalArgumentException("a rate limit must allow between 1 and 1,000,000 requests");
         }
         if (spec.per().compareTo(MIN_PERIOD) < 0 || spec.per().compareTo(MAX_PERIOD) > 0) {
-            throw new IllegalArgumentException("the period of a rate limit is not between 1s and 1h");
+            throw new IllegalArgumentException("the period of a rate limit must be between 1s and 1h");
         }
         byte[] name = (place + spec).getBytes(StandardCharsets.UTF_8);
         this.rates = rates;

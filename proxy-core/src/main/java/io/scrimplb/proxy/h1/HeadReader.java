@@ -14,7 +14,7 @@ final class HeadReader {
     /** Empty lines to ignore before a request line (RFC 9112, 2.2). */
     private static final int MAX_EMPTY_LINES = 4;
 
-    private static final LocalReply NO_REQUEST_LINE = LocalReply.badRequest("bytes that are not a request line");
+    private static final LocalReply NO_REQUEST_LINE = LocalReply.badRequest("invalid data instead of a request line");
 
     private static final byte[] HTTP2_HEAD = "PRI * HTTP/2.0\r\n\r\n".getBytes(US_ASCII);
 

@@ -20,7 +20,7 @@ final class FieldRules {
             return fault;
         }
         return connectionSpecific(in.bytes, nameStart, nameEnd)
-                ? "a field that belongs to HTTP/1.x connections"
+                ? "a connection-specific HTTP/1.x header field"
                 : value(in.bytes, nameEnd, in.valueEnd[field]);
     }
 

@@ -182,7 +182,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     private boolean readPreface(ByteBuf in) {
         if (!preface.read(in)) {
             connectionError(
-                    Http2Exception.connectionError(Http2Error.PROTOCOL_ERROR, "not a connection preface"), true);
+                    Http2Exception.connectionError(Http2Error.PROTOCOL_ERROR, "invalid connection preface"), true);
         }
         return preface.isComplete() && isOpen();
     }

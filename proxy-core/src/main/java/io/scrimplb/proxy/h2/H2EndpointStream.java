@@ -181,7 +181,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
     }
 
     private void trailer(Exchange current, StreamInput in, FieldSection fields, boolean endsStream) {
-        String fault = endsStream ? in.trailers(fields) : "a second head";
+        String fault = endsStream ? in.trailers(fields) : "a second response header";
         if (fault != null) {
             refuse(current, fault);
             return;
@@ -199,7 +199,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         if (current == null || in == null) {
             return size + padding;
         }
-        String fault = headSeen ? in.received(size, padding, endsStream) : "data before a head";
+        String fault = headSeen ? in.received(size, padding, endsStream) : "data before the response header";
         if (fault != null) {
             refuse(current, fault);
             return size + padding;

@@ -38,7 +38,7 @@ final class ResponseTranslator {
         head.http2 = true;
         head.endsStream = endsStream;
         if (head.status == 101 || (head.status < 200 && endsStream)) {
-            return "an interim response that ends the stream, or 101";
+            return "an interim response that ends the stream or has status 101";
         }
         return endsStream && head.lines.contentLength > 0 && !head.bodiless(answersHead)
                 ? "a content-length without data"

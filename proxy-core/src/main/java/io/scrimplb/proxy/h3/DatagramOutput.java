@@ -93,7 +93,7 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
     /** A network card that cannot compute checksums makes the kernel refuse segments. */
     private void checkSegments(@Nullable Throwable failure) {
         if (failure instanceof Errors.NativeIoException refused && SEGMENTS_REFUSED.contains(-refused.expectedErr())) {
-            log.debug("packets are sent one by one from now on: {}", failure.getMessage());
+            log.debug("falling back to sending packets individually: {}", failure.getMessage());
             segmenting = false;
         }
     }

@@ -214,7 +214,7 @@ final class H3ClientConnection extends SweepableHandler
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        log.debug("the QUIC connection of {} fails: {}", peer.inet(), cause.toString());
+        log.debug("the QUIC connection from {} failed: {}", peer.inet(), cause.toString());
         if (!established) {
             ended(cause instanceof SSLException ? HandshakeResult.REFUSED : HandshakeResult.MALFORMED);
             closeSoon(Http3ErrorCode.H3_GENERAL_PROTOCOL_ERROR);

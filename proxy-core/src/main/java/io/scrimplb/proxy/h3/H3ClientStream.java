@@ -201,7 +201,7 @@ final class H3ClientStream extends MultiplexedStream {
     @Override
     public void upgraded(
             ResponseHead head, ByteRelay.Events upgrade, EndpointStream endpoint, ByteBuf afterHead, long idleNanos) {
-        throw new IllegalStateException("HTTP/3 has no upgrades");
+        throw new IllegalStateException("HTTP/3 does not support upgrades");
     }
 
     // ---- The end
@@ -367,7 +367,7 @@ final class H3ClientStream extends MultiplexedStream {
                 return;
             }
             if (QuicInternals.isInsideFrame(stream)) {
-                malformed("a frame that is cut off");
+                malformed("a truncated frame");
                 return;
             }
             input.end();

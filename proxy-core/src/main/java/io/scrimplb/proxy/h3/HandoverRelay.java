@@ -89,7 +89,7 @@ final class HandoverRelay {
                         tag, secret, ((InetSocketAddress) bound.channel().localAddress()).getPort(), bound.channel());
             } else {
                 log.warn(
-                        "HTTP/3 connections end with the replacement: {}",
+                        "HTTP/3 connections will be closed when the process is replaced: {}",
                         bound.cause().toString());
             }
         }
@@ -201,7 +201,7 @@ final class HandoverRelay {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-            log.debug("a relayed datagram is lost: {}", cause.toString());
+            log.debug("a relayed datagram was lost: {}", cause.toString());
         }
     }
 }

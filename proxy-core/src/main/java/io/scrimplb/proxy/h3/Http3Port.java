@@ -81,7 +81,7 @@ public final class Http3Port implements DatagramService {
     public static @Nullable String missing() {
         try {
             if (!Quic.isAvailable()) {
-                return "its native library is only for Linux with glibc on x86-64 and aarch64 ("
+                return "its native library is available only for Linux with glibc on x86-64 and aarch64 ("
                         + SocketApi.reason(Quic.unavailabilityCause()) + ")";
             }
             QuicInternals.check();
@@ -212,7 +212,7 @@ public final class Http3Port implements DatagramService {
             key = Arrays.copyOf(Base64.getDecoder().decode(words.get(1)), ConnectionIds.KEY_BYTES);
             words.stream().skip(2).limit(HandoverRelay.MAX_PREDECESSORS).forEach(relay::relayTo);
         } catch (IllegalArgumentException e) {
-            log.warn("HTTP/3 connections end with the replacement: {}", e.getMessage());
+            log.warn("HTTP/3 connections will be closed when the process is replaced: {}", e.getMessage());
         }
     }
 

@@ -3,15 +3,15 @@ package io.scrimplb.proxy.health;
 /** Why an endpoint was put aside, and how long it rests before it is tried again. */
 public enum EjectionReason {
     /** It refuses connections, or does not respond to them. */
-    UNREACHABLE("accepts no connections", 250, 30_000),
+    UNREACHABLE("does not accept connections", 250, 30_000),
     /** It accepts connections, but the TLS handshake fails. */
-    HANDSHAKE("cannot be reached by https", 250, 30_000),
+    HANDSHAKE("cannot be reached over https", 250, 30_000),
     /** It accepts connections, but lets requests wait, and a request of the proxy too. */
-    SILENT("accepts connections but does not answer", 500, 30_000),
+    SILENT("accepts connections but does not respond", 500, 30_000),
     /** It accepts connections, but closes them without an answer, those of the proxy too. */
-    CLOSING("closes connections without an answer", 500, 30_000),
+    CLOSING("closes connections without responding", 500, 30_000),
     /** Many of its answers are server errors, and few of the others' are. */
-    ERRORS("answers with server errors, unlike the other endpoints", 10_000, 300_000);
+    ERRORS("returns server errors, unlike the other endpoints", 10_000, 300_000);
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 

@@ -120,7 +120,7 @@ public final class ForwardedClient {
         try {
             return InetAddress.getByAddress(octets);
         } catch (UnknownHostException impossible) {
-            throw new IllegalStateException("four bytes are an address", impossible);
+            throw new IllegalStateException("a 4-byte address was rejected", impossible);
         }
     }
 

@@ -50,7 +50,7 @@ public final class HeaderEdit {
             token &= Ascii.isToken(b);
         }
         if (!token) {
-            throw new IllegalArgumentException("not the name of a header: " + name);
+            throw new IllegalArgumentException("invalid header name: " + name);
         }
         if (name.indexOf('*') >= 0 || "-+^~$%".indexOf(name.charAt(0)) >= 0 || name.indexOf('|') >= 0) {
             throw new IllegalArgumentException(

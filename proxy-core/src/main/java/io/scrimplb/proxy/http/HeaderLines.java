@@ -94,7 +94,7 @@ public final class HeaderLines {
                 at++;
             }
             if (head[at] != '\r' || head[at + 1] != '\n') {
-                return fault(from, "a header value holds a control character or a bare CR or LF");
+                return fault(from, "a header value contains a control character or a bare CR or LF");
             }
             int valueTo = at;
             while (valueTo > valueFrom && Ascii.isBlank(head[valueTo - 1])) {
@@ -147,7 +147,7 @@ public final class HeaderLines {
         if (fieldKind == HeaderField.TRANSFER_ENCODING) {
             transferEncodings++;
             chunked = Ascii.equals(bytes, valueFrom, valueTo, "chunked");
-            return chunked && transferEncodings == 1 ? null : "Transfer-Encoding other than one chunked";
+            return chunked && transferEncodings == 1 ? null : "a Transfer-Encoding other than a single 'chunked'";
         }
         if (fieldKind == HeaderField.CONNECTION) {
             connection(valueFrom, valueTo);

@@ -19,7 +19,7 @@ public record HttpHeader(String name, String value) {
             token &= name.charAt(i) <= MAX_LATIN_1 && Ascii.isToken((byte) name.charAt(i));
         }
         if (!token) {
-            throw new IllegalArgumentException("not the name of a header: " + name);
+            throw new IllegalArgumentException("invalid header name: " + name);
         }
         for (int i = 0; i < value.length(); i++) {
             if (value.charAt(i) > MAX_LATIN_1) {

@@ -29,7 +29,7 @@ public record LocalReply(
     private static final String CONTENT_TYPE = "Content-Type";
 
     public static final LocalReply UNKNOWN_HOST =
-            new LocalReply(404, ErrorCause.UNKNOWN_HOST, "no application answers for this host and path", 0);
+            new LocalReply(404, ErrorCause.UNKNOWN_HOST, "no application is configured for this host and path", 0);
     public static final LocalReply BANNED = new LocalReply(403, ErrorCause.BANNED, "your address is banned", 0);
     public static final LocalReply MISDIRECTED = new LocalReply(
             421, ErrorCause.MISDIRECTED, "this connection does not serve the requested host or scheme", 0);
@@ -55,23 +55,23 @@ public record LocalReply(
     public static final LocalReply CONNECT_TIMEOUT =
             new LocalReply(504, ErrorCause.CONNECT_TIMEOUT, "the backend could not be reached in time", 0);
     public static final LocalReply UPSTREAM_RESET =
-            new LocalReply(502, ErrorCause.UPSTREAM_RESET, "the backend closed the connection without an answer", 0);
+            new LocalReply(502, ErrorCause.UPSTREAM_RESET, "the backend closed the connection without responding", 0);
     public static final LocalReply UPSTREAM_TIMEOUT =
-            new LocalReply(504, ErrorCause.UPSTREAM_TIMEOUT, "the backend did not answer in time", 0);
+            new LocalReply(504, ErrorCause.UPSTREAM_TIMEOUT, "the backend did not respond in time", 0);
     public static final LocalReply BAD_RESPONSE =
-            new LocalReply(502, ErrorCause.BAD_RESPONSE, "the backend's answer was not valid HTTP", 0);
+            new LocalReply(502, ErrorCause.BAD_RESPONSE, "the backend's response was not valid HTTP", 0);
     public static final LocalReply HEADER_TIMEOUT =
-            new LocalReply(408, ErrorCause.HEADER_TIMEOUT, "the request's header took too long", 0);
+            new LocalReply(408, ErrorCause.HEADER_TIMEOUT, "timed out waiting for the request header", 0);
     public static final LocalReply CLIENT_TIMEOUT =
-            new LocalReply(408, ErrorCause.CLIENT_TIMEOUT, "the request's body took too long", 0);
+            new LocalReply(408, ErrorCause.CLIENT_TIMEOUT, "timed out waiting for the request body", 0);
     public static final LocalReply BODY_TOO_LARGE =
-            new LocalReply(413, ErrorCause.BODY_TOO_LARGE, "the request's body is too large", 0);
+            new LocalReply(413, ErrorCause.BODY_TOO_LARGE, "the request body is too large", 0);
     public static final LocalReply BAD_FILTER =
             new LocalReply(503, ErrorCause.BAD_FILTER, "a filter of the application is not valid", 0);
     public static final LocalReply HEAD_TOO_LARGE =
-            new LocalReply(431, ErrorCause.HEAD_TOO_LARGE, "the request's header is too large", 0);
+            new LocalReply(431, ErrorCause.HEAD_TOO_LARGE, "the request header is too large", 0);
     public static final LocalReply TARGET_TOO_LONG =
-            new LocalReply(414, ErrorCause.TARGET_TOO_LONG, "the request's target is too long", 0);
+            new LocalReply(414, ErrorCause.TARGET_TOO_LONG, "the request target is too long", 0);
     public static final LocalReply VERSION_NOT_SUPPORTED =
             new LocalReply(505, ErrorCause.VERSION_NOT_SUPPORTED, "this version of HTTP is not supported", 0);
     public static final LocalReply LOOP_DETECTED = new LocalReply(

@@ -195,7 +195,7 @@ public final class MessageBody {
     private ChunkedBody chunks() {
         ChunkedBody present = chunks;
         if (present == null) {
-            throw new IllegalStateException("not in chunks");
+            throw new IllegalStateException("the body is not chunked");
         }
         return present;
     }

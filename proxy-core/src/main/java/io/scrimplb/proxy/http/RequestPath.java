@@ -43,7 +43,7 @@ public final class RequestPath {
 
     /** The reply if the readings of a path would select different routes or filters. */
     public static final LocalReply AMBIGUOUS = LocalReply.ambiguousPath(
-            "servers read this path in different ways; remove semicolons, backslashes and unnecessary percent-encoding from it");
+            "the path is ambiguous; remove semicolons, backslashes and unnecessary percent-encoding from it");
 
     /**
      * A path with more readings than this is treated as ambiguous. For comparison, a file name that contains every
@@ -237,7 +237,7 @@ public final class RequestPath {
             if (length > dots || length > 2) {
                 depth++;
             } else if (length == 2 && --depth < 0) {
-                return "the path leaves its root";
+                return "the path points above the root directory";
             }
             length = 0;
             dots = 0;

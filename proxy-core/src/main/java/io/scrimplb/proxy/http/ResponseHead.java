@@ -87,7 +87,7 @@ public final class ResponseHead {
             }
         }
         if (head[at] != '\r' || head[at + 1] != '\n') {
-            return "the reason holds a control character or a bare CR or LF";
+            return "the reason phrase contains a control character or a bare CR or LF";
         }
         statusEnd = at;
         String fault = lines.parse(head, at + 2, length, MAX_LINES);

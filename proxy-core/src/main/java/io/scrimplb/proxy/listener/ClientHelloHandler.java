@@ -42,7 +42,7 @@ final class ClientHelloHandler extends SweepableHandler {
     private static final Logger log = LoggerFactory.getLogger(ClientHelloHandler.class);
 
     private static final LocalReply CLEAR_TEXT =
-            LocalReply.badRequest("this port speaks https, and the request came in clear text");
+            LocalReply.badRequest("this port expects https, but the request was sent in clear text");
 
     private static final int ALERT_RECORD = 21;
     private static final int FATAL = 2;

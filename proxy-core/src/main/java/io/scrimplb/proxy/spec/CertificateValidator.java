@@ -41,14 +41,14 @@ public final class CertificateValidator {
             default -> "";
         };
         if (signature.isEmpty()) {
-            return "the key is neither RSA nor EC but " + key.getAlgorithm();
+            return "the key must be RSA or EC, not " + key.getAlgorithm();
         }
         if (key.getEncoded() == null) {
             return "the key cannot be exported from its key store";
         }
         return fits(certificate.chain().get(0), key, signature)
                 ? null
-                : "the key does not belong to the first certificate of the chain";
+                : "the key does not match the first certificate in the chain";
     }
 
     /** Whether the certificate belongs to the key. */
@@ -136,6 +136,6 @@ public final class CertificateValidator {
 
     /** Returns why a host cannot have a challenge, or null if it can. */
     public static @Nullable String challengeFault(String host) {
-        return !isName(host) || host.startsWith("*") ? "the host is not a name" : null;
+        return !isName(host) || host.startsWith("*") ? "the host is not a valid host name" : null;
     }
 }

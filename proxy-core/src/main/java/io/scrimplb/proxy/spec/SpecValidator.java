@@ -117,7 +117,7 @@ public final class SpecValidator {
             Set<InetSocketAddress> addresses = listener instanceof UdpListenerSpec ? udpAddresses : tcpAddresses;
             String fault = null;
             if (listener.name().isEmpty() || kept.containsKey(listener.name())) {
-                fault = "needs a name that no other listener has";
+                fault = "must have a unique listener name";
             } else if (listener.address().isUnresolved()) {
                 fault = "address " + listener.address() + " is not resolved";
             } else if (listener instanceof TcpListenerSpec tcp && !upstreams.contains(tcp.upstream())) {
@@ -284,7 +284,7 @@ public final class SpecValidator {
                 && wanted.minBytesPerSecond() >= 0
                 && wanted.minBytesPerSecond() <= MAX_MIN_RATE
                 && wanted.rateGrace().toSeconds() >= 1
-                && wanted.rateGrace().toHours() <= 1;
+                && wanted.rateGrace().compareTo(Duration.ofHours(1)) <= 0;
         if (!fine) {
             problems.add(new SpecProblem(Kind.LIMITS, "", wanted + " are out of range; the defaults are used"));
         }

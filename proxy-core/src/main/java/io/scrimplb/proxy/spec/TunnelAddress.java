@@ -53,7 +53,7 @@ public final class TunnelAddress {
                     .putLong(backend)
                     .array());
         } catch (UnknownHostException e) {
-            throw new IllegalStateException("an IPv6 address has 16 bytes", e);
+            throw new IllegalStateException("an IPv6 address must have 16 bytes", e);
         }
     }
 

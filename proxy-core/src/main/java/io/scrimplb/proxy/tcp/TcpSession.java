@@ -117,7 +117,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
             prepare(from);
         } catch (ChannelException e) {
             // The socket was just closed.
-            log.debug("a socket takes no options any more: {}", e.getMessage());
+            log.debug("cannot set socket options: {}", e.getMessage());
             read.release();
             from.close();
             return;

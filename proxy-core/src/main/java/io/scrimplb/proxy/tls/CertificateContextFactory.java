@@ -109,7 +109,7 @@ final class CertificateContextFactory {
 
         @Override
         public void checkServerTrusted(X509Certificate[] chain, String keyType) throws CertificateException {
-            throw new CertificateException("no server is spoken to");
+            throw new CertificateException("server certificates are not supported here");
         }
 
         @Override

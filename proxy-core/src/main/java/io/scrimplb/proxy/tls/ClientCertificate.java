@@ -122,7 +122,7 @@ public final class ClientCertificate {
         try {
             return certificate.getEncoded();
         } catch (CertificateEncodingException e) {
-            throw new IllegalStateException("a certificate that was read from bytes has none", e);
+            throw new IllegalStateException("cannot encode a parsed certificate", e);
         }
     }
 }

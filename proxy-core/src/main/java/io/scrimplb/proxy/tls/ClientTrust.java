@@ -33,7 +33,7 @@ public final class ClientTrust {
     /** @throws IllegalArgumentException if there is no authority, or one cannot be used */
     public ClientTrust(List<X509Certificate> authorities) {
         if (authorities.isEmpty()) {
-            throw new IllegalArgumentException("client certificates need at least one authority");
+            throw new IllegalArgumentException("client certificates need at least one CA");
         }
         listed = Set.copyOf(authorities);
         for (X509Certificate signer :
@@ -42,12 +42,12 @@ public final class ClientTrust {
                     signers.computeIfAbsent(signer.getSubjectX500Principal(), first -> new ArrayList<>(1));
             named.add(signer);
             if (named.size() > MAX_OF_ONE_NAME) {
-                throw new IllegalArgumentException("more than " + MAX_OF_ONE_NAME
-                        + " authorities for clients have the same name; remove the old ones");
+                throw new IllegalArgumentException(
+                        "more than " + MAX_OF_ONE_NAME + " client CAs have the same name; remove the old ones");
             }
             if (!isUsual(signer.getPublicKey())) {
                 throw new IllegalArgumentException(
-                        "an authority for clients has an unusual key; use EC, EdDSA, or RSA with up to " + MAX_RSA_BITS
+                        "a client CA has an unsupported key; use EC, EdDSA, or RSA with up to " + MAX_RSA_BITS
                                 + " bits and the exponent 65537");
             }
         }
@@ -105,7 +105,7 @@ public final class ClientTrust {
                 return authority;
             }
         }
-        throw new CertificateException("a signature is wrong");
+        throw new CertificateException("a signature is invalid");
     }
 
     private static X509Certificate issuer(X509Certificate of, List<X509Certificate> path, X509Certificate[] chain)

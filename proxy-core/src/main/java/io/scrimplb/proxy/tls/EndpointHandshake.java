@@ -48,7 +48,7 @@ final class EndpointHandshake extends ChannelInboundHandlerAdapter {
     public void handlerAdded(ChannelHandlerContext ctx) {
         deadline = loop.executor()
                 .schedule(
-                        () -> fail(ctx, new ConnectTimeoutException("no TLS handshake in time")),
+                        () -> fail(ctx, new ConnectTimeoutException("the TLS handshake timed out")),
                         timeout.toNanos(),
                         TimeUnit.NANOSECONDS);
     }
@@ -118,7 +118,7 @@ final class EndpointHandshake extends ChannelInboundHandlerAdapter {
                     EndpointTlsException.of(
                             new SSLException("the endpoint closed the connection during the TLS handshake")));
         } else if (!closeNotified) {
-            ctx.fireExceptionCaught(new SSLException("the endpoint closed the connection without ending TLS"));
+            ctx.fireExceptionCaught(new SSLException("the endpoint closed the connection without a TLS shutdown"));
         }
         ctx.fireChannelInactive();
     }

@@ -64,7 +64,7 @@ final class EndpointTrust extends X509ExtendedTrustManager {
                 innermost = innermost.getCause();
             }
             return "its certificate is not trusted: " + innermost.getMessage()
-                    + "; set backend-tls.ca of the application to the authority that signed it";
+                    + "; set backend-tls.ca of the application to the CA that signed it";
         }
         return "its certificate is for " + String.join(", ", CertificateValidator.names(chain[0])) + ", not for "
                 + engine.getPeerHost() + "; set backend-tls.server-name of the application";

@@ -86,7 +86,7 @@ public record ClientAddresses(
 
     /** The client's address for a log line. */
     String clientText() {
-        return client == null ? "one that has gone" : client.getHostString();
+        return client == null ? "a disconnected client" : client.getHostString();
     }
 
     /** Notes that the peer of a channel brings many clients, as a trusted proxy does. The share of one client does not apply to it. */

@@ -174,7 +174,7 @@ public final class DatagramSockets implements BoundPort {
                                 // A new IPv6 address cannot be bound for a second. The next datagram for it causes
                                 // another attempt.
                                 log.debug(
-                                        "{} was not bound: {}",
+                                        "cannot bind {}: {}",
                                         local,
                                         bound.cause().toString());
                                 forget(local, socket);
@@ -241,7 +241,7 @@ public final class DatagramSockets implements BoundPort {
                     .distinct()
                     .toList();
         } catch (SocketException e) {
-            log.debug("the addresses of this host are not known: {}", e.getMessage());
+            log.debug("cannot determine the addresses of this host: {}", e.getMessage());
             return List.of();
         }
     }

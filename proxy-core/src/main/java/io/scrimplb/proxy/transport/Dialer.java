@@ -197,7 +197,7 @@ public final class Dialer {
             if (endpoint.equals(socket.remoteAddress()) && !refusesFlows(endpoint, loop.now())) {
                 link.opened();
             } else {
-                link.fail(new IOException("the socket that was passed on is not usable"));
+                link.fail(new IOException("the inherited socket is not usable"));
             }
         });
     }

@@ -43,7 +43,7 @@ public final class InheritedSockets implements AutoCloseable {
         try {
             new FileDescriptor(descriptor).close();
         } catch (IOException e) {
-            log.debug("an inherited socket was not closed: {}", e.getMessage());
+            log.debug("cannot close an inherited socket: {}", e.getMessage());
         }
     }
 }

@@ -249,7 +249,7 @@ public final class ListeningSockets implements BoundPort {
 
     static void await(ChannelFuture step) throws IOException {
         if (!step.awaitUninterruptibly(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
-            throw new IOException("the system did not answer in time");
+            throw new IOException("the system did not respond in time");
         }
         Throwable cause = step.cause();
         if (cause instanceof IOException known) {

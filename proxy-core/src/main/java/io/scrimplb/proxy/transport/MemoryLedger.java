@@ -166,7 +166,7 @@ public final class MemoryLedger {
                     audit(loop.tick());
                 });
             } catch (RejectedExecutionException e) {
-                log.debug("an event loop has ended, and holds nothing any more");
+                log.debug("an event loop has terminated and no longer holds any memory");
             }
         }
     }
@@ -295,8 +295,8 @@ public final class MemoryLedger {
         }
         if (channel != null && mayLog(nowNanos)) {
             log.warn(
-                    "the memory for connections is used up: closing those of the clients that hold most, such as {}."
-                            + " If this traffic is normal, raise limits.memory",
+                    "the memory for connections is exhausted: closing connections of the clients that use"
+                            + " the most, such as {}. If this traffic is normal, raise limits.memory",
                     ClientAddresses.of(channel).clientText());
         }
         close(holder);
@@ -311,8 +311,8 @@ public final class MemoryLedger {
         throttled.add(ClientAddresses.clientKey(channel), nowNanos);
         if (mayLog(nowNanos)) {
             log.warn(
-                    "{} has too many transfers that wait for it: closing some of its connections."
-                            + " If it is a proxy for many clients, add it to trusted-proxies",
+                    "{} has too many stalled transfers: closing some of its connections. If it is a proxy"
+                            + " for many clients, add it to trusted-proxies",
                     ClientAddresses.of(channel).clientText());
         }
         discardOnClose(holder);

@@ -181,7 +181,7 @@ final class AgentConnection extends TunnelConnection {
     private void accept(int streamId, TunnelStream own) {
         WireStream stream = wanted(streamId);
         if (stream == null) {
-            own.ended(new TunnelException("the load balancer has given up"), true);
+            own.ended(new TunnelException("the load balancer cancelled the connection"), true);
         } else if (own.isClosed()) {
             abort(stream);
         } else {

@@ -99,7 +99,7 @@ final class AgentTunnel {
         TunnelAgent.Outage before = outage;
         outage = any ? null : new TunnelAgent.Outage(reason, before == null ? Instant.now() : before.since());
         if (any != (before == null) && !stopped) {
-            log.info("the tunnel to {} is {}", Endpoint.label(loadBalancer), any ? "open" : "down; connecting again");
+            log.info("the tunnel to {} is {}", Endpoint.label(loadBalancer), any ? "open" : "down; reconnecting");
         }
         if (empty >= 0 && !busy && !stopped) {
             busy = true;
@@ -146,7 +146,7 @@ final class AgentTunnel {
             loop.executor()
                     .schedule(
                             () -> {
-                                if (failed("it does not answer")) {
+                                if (failed("it does not respond")) {
                                     LingeringClose.reset(channel);
                                 }
                             },

@@ -187,7 +187,7 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
 
     private void cutOff() {
         options.resets = true;
-        streamClosed(new TunnelException("too many bytes wait in its tunnel"), true);
+        streamClosed(new TunnelException("too much data is queued in its tunnel"), true);
     }
 
     /** So many buffers were sent, or will never be. */
@@ -331,7 +331,8 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
 
     @Override
     public ChannelFuture shutdownInput(ChannelPromise promise) {
-        return promise.setFailure(new UnsupportedOperationException("HTTP/2 cannot end only the input of a stream"));
+        return promise.setFailure(
+                new UnsupportedOperationException("HTTP/2 cannot shut down only the input side of a stream"));
     }
 
     @Override

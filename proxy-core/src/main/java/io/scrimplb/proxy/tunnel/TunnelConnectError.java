@@ -21,7 +21,7 @@ enum TunnelConnectError {
     /** The failure that a socket would have had. The text of the status is not used, because it comes from another host. */
     static ConnectException failureOf(@Nullable CharSequence status) {
         if (status != null && SILENT.status.contentEquals(status)) {
-            return new ConnectTimeoutException("no answer behind the tunnel");
+            return new ConnectTimeoutException("no response from the application behind the tunnel");
         }
         if (status != null && FULL.status.contentEquals(status)) {
             return full();

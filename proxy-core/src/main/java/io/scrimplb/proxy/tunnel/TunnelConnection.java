@@ -264,7 +264,7 @@ abstract class TunnelConnection {
             }
         } catch (OutOfMemoryError e) {
             // Only this stream fails, not all that share its connection.
-            owner.ended(new TunnelException("there is no memory for its bytes"), true);
+            owner.ended(new TunnelException("not enough memory to buffer its data"), true);
             abort(stream);
             return;
         }
@@ -318,7 +318,8 @@ abstract class TunnelConnection {
             if (stream != null) {
                 if (stream.owner != null) {
                     stream.owner.ended(
-                            new TunnelException("reset behind its tunnel"), code == Http2Error.CANCEL.code());
+                            new TunnelException("connection reset at the other end of its tunnel"),
+                            code == Http2Error.CANCEL.code());
                 }
                 stream.close();
             }

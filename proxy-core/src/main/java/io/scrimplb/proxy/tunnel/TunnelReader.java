@@ -71,7 +71,7 @@ final class TunnelReader {
     /** Reads all bytes. After an exception, the connection is useless. */
     void read(ChannelHandlerContext ctx, ByteBuf in) throws Http2Exception {
         while (preface.isReadable() && in.isReadable()) {
-            require(preface.readByte() == in.readByte(), "a wrong preface");
+            require(preface.readByte() == in.readByte(), "an invalid preface");
         }
         while (!stopped && in.isReadable()) {
             if (frame.writerIndex() < HEAD_BYTES) {
@@ -111,7 +111,9 @@ final class TunnelReader {
         } else {
             require(missingBytes <= MAX_CONTROL_BYTES, "a frame that is too long");
             require(type() != Http2FrameTypes.PUSH_PROMISE, "a push");
-            require(type() != Http2FrameTypes.HEADERS || has(Http2Flags.END_HEADERS), "a head in several frames");
+            require(
+                    type() != Http2FrameTypes.HEADERS || has(Http2Flags.END_HEADERS),
+                    "a header split across several frames");
         }
     }
 

@@ -174,7 +174,8 @@ final class TunnelWriter {
             channel.pipeline().fireExceptionCaught(e);
         }
         if (control != null && control.readableBytes() > MAX_WAITING_CONTROL_BYTES) {
-            channel.pipeline().fireExceptionCaught(new TunnelException("it does not read"));
+            channel.pipeline()
+                    .fireExceptionCaught(new TunnelException("the other process is not reading from the connection"));
         }
     }
 

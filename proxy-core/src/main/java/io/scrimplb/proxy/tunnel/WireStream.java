@@ -122,7 +122,7 @@ final class WireStream {
     /** Checks that the other side may send so many bytes. */
     void receives(int bytes) throws Http2Exception {
         allowedBytes -= bytes;
-        TunnelReader.require(allowedBytes >= 0 && !inputEnded, "more than a stream allows");
+        TunnelReader.require(allowedBytes >= 0 && !inputEnded, "more data than the stream's window allows");
     }
 
     void endInput() {

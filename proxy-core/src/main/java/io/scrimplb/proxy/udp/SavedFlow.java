@@ -98,7 +98,8 @@ record SavedFlow(FlowKey key, InetSocketAddress peer, InetSocketAddress socket, 
             }
         } catch (UnknownHostException | RuntimeException e) {
             log.warn(
-                    "some UDP flows of the process before begin anew, because their description is not valid: {}",
+                    "some UDP flows of the previous process will be restarted, because their saved state"
+                            + " is invalid: {}",
                     e.toString());
         }
         return flows;

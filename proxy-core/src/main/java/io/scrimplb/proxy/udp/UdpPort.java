@@ -367,7 +367,7 @@ public final class UdpPort implements DatagramService, Sweepable {
         Future<?> running = loop.executor().submit(task);
         running.awaitUninterruptibly(CALL_SECONDS, TimeUnit.SECONDS);
         if (running.cause() != null) {
-            log.error("could not pass on or close the flows of {}", listener.name(), running.cause());
+            log.error("could not hand over or close the flows of {}", listener.name(), running.cause());
         }
         return running.isSuccess();
     }

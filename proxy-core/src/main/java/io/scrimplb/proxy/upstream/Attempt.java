@@ -458,9 +458,9 @@ public final class Attempt {
         if (endpoint.state().shouldLogFault(reason, loop.now())) {
             log.warn(
                     tls
-                            ? "cannot connect to {} of {} by https: {}"
-                            : "cannot connect to {} of {}: {}; check that the application runs there and listens on"
-                                    + " that address",
+                            ? "cannot connect to {} of {} over https: {}"
+                            : "cannot connect to {} of {}: {}; check that the application is running and"
+                                    + " listening on that address",
                     endpoint.shown(),
                     endpoint.key().upstream(),
                     reason);

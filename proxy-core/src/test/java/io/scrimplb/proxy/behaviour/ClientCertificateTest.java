@@ -126,7 +126,7 @@ final class ClientCertificateTest {
                 List.of(FORGED.chain().get(0), ANNA.chain().get(0), STAFF.certificate());
 
         Map.of(
-                        TlsClient.asking(CLOSED), "needs a client certificate",
+                        TlsClient.asking(CLOSED), "requires a client certificate",
                         showing(FORGED, CLOSED), "does not accept",
                         showing(new CertificateSpec("", borrowed, FORGED.key()), CLOSED), "does not accept",
                         showing(STAFF.expired("anna"), CLOSED), "has expired")
@@ -136,7 +136,7 @@ final class ClientCertificateTest {
                     assertThat(response.text()).contains(reason);
                 }));
         try (RawClient plain = proxy.client()) {
-            assertThat(plain.get(CLOSED, "/").text()).contains("needs https");
+            assertThat(plain.get(CLOSED, "/").text()).contains("requires https");
         }
         assertThat(closed.requests()).isEmpty();
     }

@@ -100,7 +100,7 @@ class HealthCheckTest {
                 .route("*", "/", "app"));
         awaitUnhealthy(1);
 
-        assertThat(unhealthy().get(0).reason()).isEqualTo("GET /healthz answered 500 and not 200-399");
+        assertThat(unhealthy().get(0).reason()).isEqualTo("GET /healthz returned 500 instead of 200-399");
         assertThat(unhealthy().get(0).used()).isFalse();
         for (int i = 0; i < 4; i++) {
             assertThat(proxy.client().get("shop.example", "/").text()).isEqualTo("well");
@@ -231,7 +231,7 @@ class HealthCheckTest {
         assertThat(faultOf(endpoint(exchange -> exchange.raw(
                                 "HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 500 Oops\r\nContent-Length: 0\r\n\r\n"))
                         .address()))
-                .contains("answered 500");
+                .contains("returned 500");
     }
 
     @Test
@@ -246,7 +246,7 @@ class HealthCheckTest {
         assertThat(unhealthy())
                 .singleElement()
                 .extracting(UnhealthyEndpoint::reason)
-                .isEqualTo("GET /healthz answered 200 and not 401");
+                .isEqualTo("GET /healthz returned 200 instead of 401");
     }
 
     @Test
@@ -260,7 +260,7 @@ class HealthCheckTest {
         awaitUnhealthy(1);
 
         assertThat(seen).hasSizeGreaterThan(4).containsOnly("shop.example/healthz");
-        assertThat(unhealthy().get(0).reason()).contains("answered 503");
+        assertThat(unhealthy().get(0).reason()).contains("returned 503");
     }
 
     private static ConnectionSpec https(String serverName) {

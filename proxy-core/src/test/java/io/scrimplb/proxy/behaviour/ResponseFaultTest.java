@@ -30,7 +30,7 @@ final class ResponseFaultTest {
     }
 
     private List<String> faults() {
-        return log.lines("refused a response").stream()
+        return log.lines("rejected a response").stream()
                 .map(line -> line.replaceFirst("^.* - ", ""))
                 .toList();
     }
@@ -51,9 +51,9 @@ final class ResponseFaultTest {
         }
 
         assertThat(faults())
-                .containsExactly("refused a response of app at " + address(endpoint)
-                        + ", which is not valid HTTP: a header line without a valid name:"
-                        + " \"X-\\x01A\\\"\\r\\n\"; correct the application");
+                .containsExactly("rejected a response from app at " + address(endpoint)
+                        + ", which is not valid HTTP: a header line without a valid name: \"X-\\x01A\\\"\\r\\n\";"
+                        + " fix the application");
     }
 
     @Test

@@ -90,7 +90,7 @@ final class FilterChainTest {
 
     @Test
     void aFilterCannotInventTheAddressOfTheClient() {
-        assertThat(FilterChain.fault(setting("X-Real-IP", "10.0.0.1"))).contains("names the client");
+        assertThat(FilterChain.fault(setting("X-Real-IP", "10.0.0.1"))).contains("identifies the client");
         assertThat(FilterChain.fault(setting("X-Real-IP", ValueTemplate.CLIENT)))
                 .isNull();
     }

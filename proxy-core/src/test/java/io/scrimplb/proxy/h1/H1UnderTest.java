@@ -163,7 +163,7 @@ final class H1UnderTest {
                     }
                     String fault = end < 0 ? "the response head is too large" : head.parse(bytes, end);
                     if (fault == null && head.status == 101) {
-                        fault = "an upgrade nobody asked for";
+                        fault = "an upgrade that the client did not request";
                     }
                     if (fault != null) {
                         return new Outcome(Verdict.REFUSED, fault, out.toString(ISO_8859_1), 0);

@@ -81,7 +81,8 @@ final class ResponseSeeds {
         to.add(accepted("a bare LF", "HTTP/1.1 200 OK\nContent-Length: 0\r\n\r\n"));
         to.add(refused("an empty line before", "\r\nHTTP/1.1 200 OK" + rest));
         to.add(refused(
-                "an upgrade nobody asked for", "HTTP/1.1 101 Switching\r\nConnection: upgrade\r\nUpgrade: x\r\n\r\n"));
+                "an upgrade that the client did not request",
+                "HTTP/1.1 101 Switching\r\nConnection: upgrade\r\nUpgrade: x\r\n\r\n"));
     }
 
     private static void framing(List<Seed> to) {

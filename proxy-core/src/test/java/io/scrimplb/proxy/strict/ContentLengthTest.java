@@ -75,17 +75,17 @@ class ContentLengthTest {
                 refused(
                         "a vertical tab before a length",
                         "CL parsing",
-                        "a header value holds a control character or a bare CR or LF",
+                        "a header value contains a control character or a bare CR or LF",
                         "Content-Length: \u000b5"),
                 refused(
                         "a NUL behind a length",
                         "CL parsing",
-                        "a header value holds a control character or a bare CR or LF",
+                        "a header value contains a control character or a bare CR or LF",
                         "Content-Length: 5\0"),
                 refused(
                         "a bare CR behind a length",
                         "CL parsing",
-                        "a header value holds a control character or a bare CR or LF",
+                        "a header value contains a control character or a bare CR or LF",
                         "Content-Length: 5\r"),
                 refused("a folded length", "CL parsing, RFC 9112 5.2", NO_NUMBER, "Content-Length:\r\n 5"),
                 refused(

@@ -13,7 +13,7 @@ record ErrorReply(String status, String cause, String message, String connection
 
     static ErrorReply badResponse() {
         return new ErrorReply(
-                "502 Bad Gateway", "bad-response", "the backend's answer was not valid HTTP", "keep-alive");
+                "502 Bad Gateway", "bad-response", "the backend's response was not valid HTTP", "keep-alive");
     }
 
     /** The same reply with {@code Connection: close}. */

@@ -112,7 +112,7 @@ class ExpectationTest {
                         "a vertical tab behind continue",
                         "Expect desync, Kettle 2025",
                         Wire.post("Expect: 100-continue\u000b", BODY) + "hello",
-                        "a header value holds a control character or a bare CR or LF"),
+                        "a header value contains a control character or a bare CR or LF"),
                 Case.passes(
                         "continue without a body goes",
                         "0.CL by Expect, Kettle 2025",

@@ -23,9 +23,9 @@ class HeadLimitTest {
     static final StrictProxy WIDE = StrictProxy.withDefaults();
 
     private static final ErrorReply TOO_LARGE = new ErrorReply(
-            "431 Request Header Fields Too Large", "head-too-large", "the request's header is too large", "close");
+            "431 Request Header Fields Too Large", "head-too-large", "the request header is too large", "close");
     private static final ErrorReply TOO_LONG =
-            new ErrorReply("414 URI Too Long", "target-too-long", "the request's target is too long", "close");
+            new ErrorReply("414 URI Too Long", "target-too-long", "the request target is too long", "close");
 
     /** A line that brings the head to this size, together with two more lines. */
     private static String filler(int headBytes) {

@@ -10,7 +10,7 @@ class HeaderLineTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();
 
-    private static final String CONTROL = "a header value holds a control character or a bare CR or LF";
+    private static final String CONTROL = "a header value contains a control character or a bare CR or LF";
     private static final String BAD_NAME = "a header line without a valid name";
     private static final String SPACE = "a space before the colon of a header";
     private static final String FOLDED = "a folded header line";

@@ -18,16 +18,16 @@ class PauseTest {
     static final StrictProxy PROXY = StrictProxy.withClientIdle(Duration.ofMillis(300));
 
     private static Case late(String name, String request, String arrived) {
-        ErrorReply timeout =
-                new ErrorReply("408 Request Timeout", "client-timeout", "the request's body took too long", "close");
+        ErrorReply timeout = new ErrorReply(
+                "408 Request Timeout", "client-timeout", "timed out waiting for the request body", "close");
         return Case.passes(name, "pause-based desync, Kettle 2022", request, arrived)
                 .seenThenClosed(timeout.text())
                 .notReused();
     }
 
     static Stream<Case> cases() {
-        ErrorReply timeout =
-                new ErrorReply("408 Request Timeout", "header-timeout", "the request's header took too long", "close");
+        ErrorReply timeout = new ErrorReply(
+                "408 Request Timeout", "header-timeout", "timed out waiting for the request header", "close");
         // A body that has not arrived, or that looks like a request, must not be followed by another request.
         String head = Wire.arrived("POST / HTTP/1.1", "Connection: close", "Host: a.test", "Content-Length: 100");
         return Stream.of(

@@ -113,7 +113,7 @@ class PipelineTest {
                         post,
                         postArrived,
                         "\r\n".repeat(5) + SECOND,
-                        "bytes that are not a request line"),
+                        "invalid data instead of a request line"),
                 bad(
                         "garbage behind a request",
                         "RFC 9112 2.2",

@@ -11,7 +11,7 @@ class RequestLineTest {
     static final StrictProxy PROXY = StrictProxy.withDefaults();
 
     private static final String BAD_LINE = "the request line is not valid";
-    private static final String STRAY = "bytes that are not a request line";
+    private static final String STRAY = "invalid data instead of a request line";
 
     private static Case line(String name, String source, String requestLine) {
         return Case.refused(name, source, Wire.head(requestLine, "Host: a.test"), BAD_LINE);

@@ -82,7 +82,7 @@ class RequestTrailerTest {
                                 "a NUL",
                                 "RFC 9110 5.5",
                                 "X-T: \0\r\n\r\n",
-                                "a header value holds a control character or a bare CR or LF"),
+                                "a header value contains a control character or a bare CR or LF"),
                         refused(
                                 "a request line in place of a trailer",
                                 "TE.CL",

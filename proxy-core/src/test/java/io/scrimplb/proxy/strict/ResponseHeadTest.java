@@ -134,7 +134,7 @@ class ResponseHeadTest {
                         .seen(new ErrorReply(
                                         "502 Bad Gateway",
                                         "upstream-reset",
-                                        "the backend closed the connection without an answer",
+                                        "the backend closed the connection without responding",
                                         "keep-alive")
                                 .text()),
                 Case.answer("no reason", "RFC 9112 4", "HTTP/1.1 200 \r\nContent-Length: 2\r\n\r\nok"),
@@ -196,7 +196,7 @@ class ResponseHeadTest {
                                 + new ErrorReply(
                                                 "502 Bad Gateway",
                                                 "upstream-reset",
-                                                "the backend closed the connection without an answer",
+                                                "the backend closed the connection without responding",
                                                 "keep-alive")
                                         .text())
                         .notReused());

@@ -67,12 +67,12 @@ class TargetTest {
                         "dot segments that leave the root",
                         "RFC 3986 5.2.4",
                         "GET /../etc HTTP/1.1",
-                        "the path leaves its root"),
+                        "the path points above the root directory"),
                 refused(
                         "encoded dot segments that leave the root",
                         "RFC 3986 5.2.4",
                         "GET /%2e%2e/etc HTTP/1.1",
-                        "the path leaves its root"),
+                        "the path points above the root directory"),
                 refused(
                         "an encoded NUL",
                         "RFC 3986 2.1",

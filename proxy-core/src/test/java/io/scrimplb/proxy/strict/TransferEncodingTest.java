@@ -13,9 +13,9 @@ class TransferEncodingTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();
 
-    private static final String ONLY_CHUNKED = "Transfer-Encoding other than one chunked";
+    private static final String ONLY_CHUNKED = "a Transfer-Encoding other than a single 'chunked'";
     private static final String CONFLICT = "Transfer-Encoding together with Content-Length, or before HTTP/1.1";
-    private static final String CONTROL = "a header value holds a control character or a bare CR or LF";
+    private static final String CONTROL = "a header value contains a control character or a bare CR or LF";
     private static final String BAD_NAME = "a header line without a valid name";
     private static final String SPACE = "a space before the colon of a header";
     private static final String FOLDED = "a folded header line";

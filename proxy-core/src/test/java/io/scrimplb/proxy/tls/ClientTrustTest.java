@@ -75,7 +75,7 @@ final class ClientTrustTest {
                 Stream.generate(() -> byRoot("root", other, true, now)).limit(4).toList();
 
         assertThatThrownBy(() -> new ClientTrust(List.of(byRoot("slow", costly, true, now))))
-                .hasMessageContaining("unusual key");
+                .hasMessageContaining("unsupported key");
         assertThatThrownBy(() -> new ClientTrust(namesakes)).hasMessageContaining("same name");
     }
 

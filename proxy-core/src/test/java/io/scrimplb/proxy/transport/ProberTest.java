@@ -70,7 +70,7 @@ class ProberTest {
     @Test
     void failuresBehindATunnelAreClassifiedLikeThoseOfASocket() {
         assertThat(Result.of(TunnelException.full())).isEqualTo(Result.REFUSED);
-        assertThat(Result.of(new ConnectTimeoutException("no answer behind the tunnel")))
+        assertThat(Result.of(new ConnectTimeoutException("no response from the application behind the tunnel")))
                 .isEqualTo(Result.TIMED_OUT);
     }
 }

@@ -196,7 +196,7 @@ final class TunnelHubTest {
             await().until(() -> loops.memory().used(Area.BUFFERS) == TunnelHub.UNREAD_WEIGHT * 20_000);
             loop.executor().execute(() -> loop.forEachSweepable(Sweepable::evict));
 
-            assertThat(failure.get()).hasMessageContaining("too many bytes");
+            assertThat(failure.get()).hasMessageContaining("too much data is queued");
             assertThatThrownBy(() -> accepted.getInputStream().read()).isInstanceOf(SocketException.class);
             await().until(() -> loops.memory().used(Area.BUFFERS) == 0);
         }

@@ -27,14 +27,14 @@ public final class CertificateResources {
     private Reply renew(AdminRequest request) {
         Optional<AcmeService> service = automatic.get();
         if (service.isEmpty()) {
-            return Reply.text(404, "this load balancer orders no certificates; its configuration has no 'acme'");
+            return Reply.text(404, "this load balancer does not order certificates, because 'acme' is not configured");
         }
         RenewalReply reply;
         try {
             reply = service.get().renew(request.variable("name"));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return Reply.text(503, "this load balancer is about to stop; ask another one");
+            return Reply.text(503, "this load balancer is shutting down; try another load balancer");
         }
         return switch (reply.outcome()) {
             case ACCEPTED ->

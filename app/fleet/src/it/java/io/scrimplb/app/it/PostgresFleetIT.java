@@ -233,7 +233,7 @@ class PostgresFleetIT {
         ways("copy", "copy", "copy");
         HttpResponse<String> refused = all.get(0).send("PUT", BLOG, "{}");
         assertThat(refused.statusCode()).isEqualTo(503);
-        assertThat(refused.body()).contains("the change is not saved");
+        assertThat(refused.body()).contains("the change was not saved");
         for (DatabaseBalancer balancer : all) {
             Path copy = balancer.copy();
             Waiting.until(

@@ -108,7 +108,7 @@ class VirtualIpIT {
                 """.formatted(ZONE, network.formatted(100));
         Dig client = new Dig(fabric.on("client"), virtual, 53);
         Scrimp holder = start("lb1");
-        holder.awaitLog("takes the virtual IP");
+        holder.awaitLog("taking the virtual IP");
         Scrimp standby = start("lb2");
         client.await(ZONE, address("lb1"), address("lb2"));
 
@@ -159,9 +159,9 @@ class VirtualIpIT {
                 .filter(line -> line.contains("the virtual IP"))
                 .reduce((earlier, later) -> later)
                 .orElseThrow()
-                .contains("takes");
+                .contains("taking");
         if (held) {
-            next.awaitLog("keeps the virtual IP");
+            next.awaitLog("keeping the virtual IP");
         }
     }
 

@@ -133,7 +133,10 @@ public final class DnsFeature implements Feature, OwnNameServers {
         Duration wait = service == null ? Duration.ZERO : service.leave();
         cachedUntilNanos = System.nanoTime() + wait.toNanos();
         if (!wait.isZero()) {
-            log.info("left the DNS answers; serving for {} s more, until resolvers have noticed", wait.toSeconds());
+            log.info(
+                    "removed this load balancer from DNS responses; serving for another {} s until resolver caches"
+                            + " expire",
+                    wait.toSeconds());
         }
     }
 

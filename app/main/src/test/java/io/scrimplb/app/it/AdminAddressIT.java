@@ -104,7 +104,7 @@ class AdminAddressIT {
                 .toString();
         Scrimp backend =
                 scrimp(none, "backend", "-c", file, "--app", "blog=8081").start();
-        backend.awaitLog("have no socket");
+        backend.awaitLog("cannot create the socket");
         backend.awaitLog("admin address http");
 
         assertThat(scrimp(none, "healthcheck", "-c", file).run().stderr())

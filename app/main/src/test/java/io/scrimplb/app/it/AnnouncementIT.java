@@ -61,7 +61,7 @@ class AnnouncementIT {
                 .contains("\"answered-seconds-ago\" : ");
         Waiting.until("both load balancers serve it", () -> serves("one") && serves("two"));
 
-        assertThat(shell("dead", register.replace("30s", "5s"))).contains("does not answer: connection refused");
+        assertThat(shell("dead", register.replace("30s", "5s"))).contains("does not respond: connection refused");
         assertThat(shell("blog", register)).contains("served at");
         for (int i = 0; i < REQUESTS; i++) {
             assertThat(serves("one")).as("request %s beside a dead server", i).isTrue();

@@ -166,7 +166,7 @@ class AnywhereIT {
                 .isEmpty();
         for (Scrimp process :
                 Stream.concat(backends.stream(), Stream.of(first, second)).toList()) {
-            assertThat(process.report()).doesNotContain("does not answer at", "is broken");
+            assertThat(process.report()).doesNotContain("does not answer at", "does not respond at", "is broken");
         }
         assertThat(fabric.output("home1", "curl", "-s", "-m", "20", "127.0.0.1:9495/api/v1/doctor"))
                 .contains("Connections are accepted by home1");
@@ -188,7 +188,7 @@ class AnywhereIT {
             String status = status("lb1", 9494).toString();
             return status.contains("blog.test") && status.contains("shop.test") && !status.contains("[100:");
         });
-        assertThat(trusted.report() + lb.report()).doesNotContain("does not answer at");
+        assertThat(trusted.report() + lb.report()).doesNotContain("does not answer at", "does not respond at");
 
         trusted.kill();
         trusted.awaitExit();

@@ -60,6 +60,6 @@ class ApplicationFilesIT {
                 .allSatisfy(text -> assertThat(text).doesNotContain(SECRET));
         assertThat(backend.stderr())
                 .anyMatch(line -> line.contains("environment.scrimp.json") && line.contains("is not allowed"))
-                .anyMatch(line -> line.contains("link.scrimp.json") && line.contains("is a link"));
+                .anyMatch(line -> line.contains("link.scrimp.json") && line.contains("is a symbolic link"));
     }
 }

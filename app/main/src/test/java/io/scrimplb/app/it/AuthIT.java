@@ -106,8 +106,8 @@ class AuthIT {
         Admin admin = balancer.admin();
         int asked = questions.get();
         String explain = "/api/v1/explain?url=http://%s.example.com:" + port + "/";
-        assertThat(admin.get(explain.formatted("app")).body()).contains("only if the login sso knows the user");
-        assertThat(admin.get(explain.formatted("wiki")).body()).contains("needs a name and a password");
+        assertThat(admin.get(explain.formatted("app")).body()).contains("only if the login sso authenticates the user");
+        assertThat(admin.get(explain.formatted("wiki")).body()).contains("requires a user name and password");
         assertThat(questions).hasValue(asked);
         assertThat(admin.get("/metrics").body()).contains("scrimp_password_checks_total{result=\"wrong\"} 1");
 

@@ -75,7 +75,7 @@ class ClientCertificateIT {
         Waiting.until("it is served", () -> curl(ANNA, "/").equals("hello CN=anna"));
         for (String version : List.of("--http1.1", "--http2")) {
             assertThat(curl(version + " " + ANNA, "/")).isEqualTo("hello CN=anna");
-            assertThat(curl(version, "/")).contains("needs a client certificate");
+            assertThat(curl(version, "/")).contains("requires a client certificate");
             assertThat(curl(version, "/open")).isEqualTo("hello null");
         }
         assertThat(curl("--cert web.pem --key web.key", "/")).contains("does not accept");

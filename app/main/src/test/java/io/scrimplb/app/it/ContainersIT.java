@@ -228,7 +228,7 @@ class ContainersIT {
         Scrimp remove = rig.scrimp("remove", "shop-web")
                 .environment("STATE_DIRECTORY", state().toString())
                 .run();
-        assertThat(remove.stdout()).first().asString().startsWith("let in");
+        assertThat(remove.stdout()).first().asString().startsWith("admitted");
         assertThat(remove.stdout()).noneMatch(line -> line.contains("removed") || line.contains("delete"));
         awaitAnswers("a.test", "/", "127.0.0.1");
     }

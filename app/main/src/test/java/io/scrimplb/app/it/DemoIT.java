@@ -37,7 +37,8 @@ class DemoIT {
         // On a busy machine, a backend can be slow at first, and the other one answers for it.
         Waiting.until("both answer in turn", () -> List.of("1212", "2121").contains(answers(port)));
 
-        demo.awaitStdout(said -> said.contains("Answers come from backend-1 and backend-2."), "its own traffic");
+        demo.awaitStdout(
+                said -> said.contains("Responses are coming from backend-1 and backend-2."), "its own traffic");
 
         String crashed =
                 HttpClientConnection.get(port, "127.0.0.1:" + port, "/crash").body();
@@ -45,7 +46,8 @@ class DemoIT {
         demo.awaitStdout(said -> said.contains("has crashed"), "the crash");
         assertThat(answers(port)).doesNotContain("?");
         // On a busy machine, it may have said so before the crash already.
-        demo.awaitStdout(said -> said.contains("Answers come from " + other + "."), "that only the other one answers");
+        demo.awaitStdout(
+                said -> said.contains("Responses are coming from " + other + "."), "that only the other one answers");
         assertThat(demo.stdout())
                 .filteredOn(said -> said.contains("failed:"))
                 .allMatch(said -> said.endsWith("failed: 0."));

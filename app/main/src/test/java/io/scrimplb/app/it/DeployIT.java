@@ -307,7 +307,7 @@ class DeployIT {
         rig.scrimp("lb", "--replace", "-c", file.toString())
                 .environment("STATE_DIRECTORY", file + ".state")
                 .start();
-        String paused = before.awaitLog("new connections wait for the new process");
+        String paused = before.awaitLog("new connections wait up to");
 
         String body =
                 HttpClientConnection.get(listen[0], application.host(), "/").body();

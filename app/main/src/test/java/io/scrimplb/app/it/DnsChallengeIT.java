@@ -70,7 +70,7 @@ class DnsChallengeIT {
         // The authority asks another name server.
         Admin admin = start(acme(0, knot.port(), provider(knot), "example.com"));
 
-        Waiting.until("refused", () -> admin.status().toString().contains("could not be ordered: the authority says"));
+        Waiting.until("refused", () -> admin.status().toString().contains("could not be ordered: the CA says"));
         Waiting.until(
                 "removed",
                 () -> dig.ask("+short", "_acme-challenge.example.com", "TXT").equals("\"kept\""));

@@ -172,7 +172,7 @@ class FirstMachineIT {
 
         Scrimp broken = edit("wiki", "s/^port/prot/");
         assertThat(broken.awaitExit()).as(broken::report).isEqualTo(3);
-        assertThat(String.join("\n", broken.stderr())).contains("wiki.yaml:1:1", "Your version is kept in");
+        assertThat(String.join("\n", broken.stderr())).contains("wiki.yaml:1:1", "Your edits were saved in");
         assertThat(get("/wiki")).isEqualTo("first");
 
         Scrimp valid = edit("wiki", "s/" + first + "/" + application("second").port() + " # moved/");

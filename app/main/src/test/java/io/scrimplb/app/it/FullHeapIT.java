@@ -33,8 +33,8 @@ class FullHeapIT {
     private static final int MANY = 12_000;
 
     private static final String SMALL_HEAP = "-Xmx24m";
-    private static final String FULL = "the memory for connections is used up";
-    private static final String ENDING = "ending with exit code 1 to be started again";
+    private static final String FULL = "the memory for connections is exhausted";
+    private static final String ENDING = "exiting with code 1 so that the process can be restarted";
 
     /** On a busy machine, a load balancer whose heap is nearly full may take seconds for an answer. */
     private static final Duration ANSWER = Duration.ofSeconds(15);

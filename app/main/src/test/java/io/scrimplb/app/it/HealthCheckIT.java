@@ -111,7 +111,7 @@ class HealthCheckIT {
     private static Set<String> unhealthy(Site.Balancer balancer) throws IOException {
         Set<String> objects = new TreeSet<>();
         for (JsonNode problem : balancer.admin().status().path("problems")) {
-            if (problem.path("message").asText().contains("fails its health check: GET /healthz answered 500")) {
+            if (problem.path("message").asText().contains("fails its health check: GET /healthz returned 500")) {
                 assertThat(problem.path("since").asText()).isNotEmpty();
                 objects.add(problem.path("object").asText());
             }

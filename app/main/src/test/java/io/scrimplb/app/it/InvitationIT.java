@@ -59,7 +59,8 @@ class InvitationIT {
         backend("vps", "--join", invite("lb1", "vps"));
         served("lb1", "lb1", "home", "vps");
 
-        assertThat(refusal("stranger", "backend", "--join", forHome)).contains("was used by home", "scrimp invite");
+        assertThat(refusal("stranger", "backend", "--join", forHome))
+                .contains("was already used by home", "scrimp invite");
         Scrimp stranger = on("stranger", "backend", "--join", fabric.address(1), "--app", "evil=8081,evil.test@8080")
                 .start();
         assertThat(stranger.awaitLog("has a cluster-secret")).contains("scrimp invite");
@@ -92,7 +93,7 @@ class InvitationIT {
 
         assertThat(command("lb1", "secret", "rotate"))
                 .contains("These members use it", "home")
-                .doesNotContain("lack");
+                .doesNotContain("do not have it yet", "are absent");
         // The connections of a member that had not changed would end by then.
         Waiting.promptly("the time for a change is over", since(Duration.ofSeconds(12)));
         for (Scrimp visitor : visitors) {
@@ -126,7 +127,7 @@ class InvitationIT {
         stop("lb1 lb");
         stop("web backend");
         command("lb2", "revoke", "tenant");
-        assertThat(command("lb2", "secret", "rotate")).containsPattern("away and still lack it.*web");
+        assertThat(command("lb2", "secret", "rotate")).containsPattern("absent, and will get it.*web");
         start("lb1", "lb");
         backend("web");
         served("lb1", "web");

@@ -103,7 +103,7 @@ class MemoryBudgetIT {
         assertThat(failures).hasSizeLessThanOrEqualTo(requests / 100);
         // A flood that drops its connections may be stopped before it fills the memory.
         if (flood != Flood.RESET_STREAMS && FLOOD_NANOS == 0) {
-            balancer.process().awaitLog("the memory for connections is used up");
+            balancer.process().awaitLog("the memory for connections is exhausted");
         }
     }
 

@@ -90,7 +90,7 @@ class MistakesIT {
         Path file = write("backend.json", "{\"admin-address\": \"off\"}");
         Scrimp backend =
                 rig.scrimp("backend", "-c", file.toString(), "--app", "a=8081").run();
-        assertThat(onlyComplaint(backend, CONFIGURATION)).contains("belongs to no cluster", "scrimp invite");
+        assertThat(onlyComplaint(backend, CONFIGURATION)).contains("has not joined a cluster", "scrimp invite");
     }
 
     @Test

@@ -41,7 +41,7 @@ class MoreMachinesIT {
 
         Scrimp stranger = machine("stranger").start("backend", "--join", invitation);
         assertThat(stranger.awaitExit()).isNotZero();
-        assertThat(stranger.report()).contains("was used by home");
+        assertThat(stranger.report()).contains("was already used by home");
 
         first.run("revoke", "home");
         Waiting.until("its route is gone", () -> first.admin().endpoints("shop").isEmpty());

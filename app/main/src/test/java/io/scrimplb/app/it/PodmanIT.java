@@ -268,8 +268,8 @@ class PodmanIT {
                     .allMatch(line -> line.matches("[0-9]+"));
             int sleeps = round;
             Waiting.until("it sleeps again", () -> lines(backend, "wiki sleeps").size() == sleeps);
-            assertThat(lines(backend, "is awake after")).hasSize(round);
-            added.add(added(output, lines(backend, "is awake after").get(round - 1)));
+            assertThat(lines(backend, "woke up in")).hasSize(round);
+            added.add(added(output, lines(backend, "woke up in").get(round - 1)));
         }
         assertThat(podman.command("inspect", "--format", "{{.State.Running}}", "wiki"))
                 .isEqualTo("false");

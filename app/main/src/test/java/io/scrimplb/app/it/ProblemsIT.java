@@ -357,7 +357,7 @@ class ProblemsIT {
         fault(
                 "a health check fails",
                 "checked is down",
-                "GET /healthz answered 500",
+                "GET /healthz returned 500",
                 () -> sick = true,
                 () -> sick = false);
         fault(

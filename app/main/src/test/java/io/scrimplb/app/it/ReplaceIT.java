@@ -33,7 +33,7 @@ class ReplaceIT {
 
     private static final String HOST = "web.test";
     /** The running process must notice the end of a new one, not wait until its time is over. */
-    private static final String BY_TIMEOUT = "has not answered";
+    private static final String BY_TIMEOUT = "has not responded";
 
     private static final int FAILED = 1;
     private static final int PORT_TAKEN = 4;
@@ -152,7 +152,7 @@ class ReplaceIT {
             wrong.put("admin-address", "127.0.0.1:" + taken.getLocalPort());
             Scrimp refused = replacement(site.write("wrong.json", wrong));
             assertThat(refused.awaitExit()).isEqualTo(PORT_TAKEN);
-            assertThat(running.awaitLog("has not taken over")).doesNotContain(BY_TIMEOUT);
+            assertThat(running.awaitLog("did not take over")).doesNotContain(BY_TIMEOUT);
         }
         awaitReplaceable(running, 1);
         assertThat(balancer.admin().get("/healthz").status()).isEqualTo(200);
@@ -168,14 +168,14 @@ class ReplaceIT {
         own.putArray("domains").add("own.test");
         Scrimp useless = replacement(site.write("elsewhere.json", elsewhere));
         assertThat(useless.awaitExit()).isEqualTo(FAILED);
-        useless.awaitLog("no other member of the cluster is found, and it has 2");
+        useless.awaitLog("no other cluster member, while the running process has 2");
         awaitReplaceable(running, 2);
 
         Scrimp killed = replacement(balancer.file());
         // By now it has the ports.
         killed.awaitLog("using epoll");
         killed.kill();
-        assertThat(running.awaitLog("process " + killed.pid() + " has not taken over"))
+        assertThat(running.awaitLog("process " + killed.pid() + " did not take over"))
                 .doesNotContain(BY_TIMEOUT);
         Waiting.until("it has found its backends again", () -> backends().equals(List.of("confirmed", "confirmed")));
 

@@ -173,7 +173,7 @@ class RevocationIT {
             String request = "{\"role\":\"BACKEND\",\"key\":\"" + thief.publicKey() + "\"}";
             assertThat(client.ask(balancer.clusterAddress(), request.getBytes(StandardCharsets.UTF_8)))
                     .asString()
-                    .contains("does not know");
+                    .contains("has no record of");
         }
     }
 
@@ -277,8 +277,9 @@ class RevocationIT {
                                 "--join",
                                 Invitation.create(ClusterSecret.generate(), here)
                                         .reveal()),
-                        "for another cluster",
-                List.of("backend", "--join", Invitation.create(secret, here).reveal()), "does not know this invitation",
+                        "for a different cluster",
+                List.of("backend", "--join", Invitation.create(secret, here).reveal()),
+                        "has no record of this invitation",
                 List.of("lb", "--join", good), "scrimp invite --role lb");
         Path state = directory.resolve("newcomer");
 

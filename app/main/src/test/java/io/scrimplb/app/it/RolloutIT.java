@@ -216,7 +216,8 @@ class RolloutIT {
         }));
         announce(balancer, "1.0.1", slow, patient);
         announce(balancer, "1.0.2", failing, patient);
-        assertThat(send("GET", balancer.admin(), "applications/catalog", "")).contains("too few requests to judge it");
+        assertThat(send("GET", balancer.admin(), "applications/catalog", ""))
+                .contains("too few requests to evaluate it");
 
         Waiting.until("it is rolled back", () -> !answers(balancer, 500, "").contains("2"));
 

@@ -72,7 +72,7 @@ class RulesIT {
                 "no application has a problem",
                 () -> balancer.admin().status().path("problems").findValuesAsText("object").stream()
                         .noneMatch(object -> object.startsWith("application")));
-        assertThat(backend.stderr()).noneMatch(line -> line.contains("application old does not answer"));
+        assertThat(backend.stderr()).noneMatch(line -> line.contains("application old does not respond"));
 
         Scrimp explain = rig.scrimp(
                         "explain", "-c", balancer.file().toString(), "http://a.localhost:" + port + "/sync/x")

@@ -115,7 +115,7 @@ class SmallProcessesIT {
         balancer.awaitLog("load balancer ready");
 
         assertThat(String.join("\n", balancer.stderr()))
-                .containsSubsequence("listening on", "warmed up by 1200 requests", "load balancer ready");
+                .containsSubsequence("listening on", "warmed up with 1200 requests", "load balancer ready");
     }
 
     @Test

@@ -255,7 +255,7 @@ class UdpIT {
         assertThat(honest.failures()).hasSizeLessThanOrEqualTo((int) honest.answered() / 100);
         assertThat(memory.mostKiB()).isLessThanOrEqualTo(MEMORY_BYTES / 1024);
         assertThat(balancer.process().stderr())
-                .noneMatch(line -> line.contains("OutOf") || line.contains("is used up"));
+                .noneMatch(line -> line.contains("OutOf") || line.contains("is exhausted"));
         memory.close();
 
         // With a full table, and so with many sockets to pass.

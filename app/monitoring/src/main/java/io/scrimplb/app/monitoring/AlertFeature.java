@@ -40,7 +40,8 @@ public final class AlertFeature implements Feature {
 
         this.startAlerts = () -> {
             if (file == null) {
-                file = files.file("alerts.jsonl", "the end of a problem is not reported after a restart");
+                file = files.file(
+                        "alerts.jsonl", "problems that are resolved after a restart will not be reported as resolved");
             }
             Alerts created = new Alerts(status, config, shared, peers, file, workers.apply("alerts"), clock);
             created.start();

@@ -118,7 +118,8 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
         this.registry = registry;
         this.worker = worker;
         this.file = files.file(
-                "closed-paths.jsonl", "after a restart, a protected path whose application is gone may be open");
+                "closed-paths.jsonl",
+                "after a restart, protected paths whose application has disappeared may become accessible");
         this.table = new ReplicatedTable<>(DEFINITION, this, peers, roster, worker);
     }
 

@@ -84,7 +84,8 @@ public final class SavedBackends {
 
     /** @param cluster identifies the cluster; backends of another one are not read */
     public SavedBackends(SavedStates files, ClusterMark cluster, Clock clock) {
-        this.file = files.file("backends.json", "after a restart clients wait until the backends have answered");
+        this.file =
+                files.file("backends.json", "after a restart, clients will have to wait until the backends respond");
         this.cluster = cluster;
         this.clock = clock;
     }

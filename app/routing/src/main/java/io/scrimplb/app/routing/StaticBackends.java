@@ -169,7 +169,9 @@ public final class StaticBackends implements AutoCloseable {
         } catch (UnknownHostException e) {
             // The registry reports names that were never found.
             if (isKnown(name) && failing.add(name)) {
-                log.warn("static-backends: the host name {} is no longer found; its last addresses stay in use", name);
+                log.warn(
+                        "static-backends: the host name {} no longer resolves; its last known addresses stay in use",
+                        name);
             }
             return List.of();
         }

@@ -69,7 +69,7 @@ final class BanStore implements TableStorage<Ban> {
                 IntStream.range(0, BanTable.SHARDS)
                         .mapToObj(index -> "bans-" + index)
                         .toList(),
-                "after a restart, this load balancer may not know who is banned");
+                "bans may be lost when this load balancer restarts");
         this.replicated = new ReplicatedTable<>(DEFINITION, this, peers, roster, worker);
         this.changed = changed;
     }
@@ -84,13 +84,13 @@ final class BanStore implements TableStorage<Ban> {
         }
         changed.run();
         keepTicking();
-        replicated.open(context, "the other load balancers have not said yet who is banned");
+        replicated.open(context, "waiting for the other load balancers to send their bans");
     }
 
     private static List<Ban> parse(String text) throws IOException {
 
         if (!text.startsWith(FORMAT)) {
-            throw new IOException("it has another format");
+            throw new IOException("unknown file format");
         }
         return Ban.decode(text.substring(FORMAT.length()));
     }

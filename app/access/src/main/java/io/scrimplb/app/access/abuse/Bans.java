@@ -154,8 +154,8 @@ public final class Bans implements Feature {
                             .isEmpty())
                     .count();
             if (added > 0 && count(false) + added > MAX_BANS) {
-                throw new RefusedException("there would be more than " + MAX_BANS
-                        + " bans; lift some, or ban networks in place of single addresses");
+                throw new RefusedException("the limit of " + MAX_BANS
+                        + " bans would be exceeded; lift some bans, or ban networks instead of single addresses");
             }
             List<String> warnings = warnings(networks.stream()
                     .flatMap(one -> warning(one).or(() -> longerBan(one, length, now)).stream()));
@@ -178,7 +178,8 @@ public final class Bans implements Feature {
         return length.flatMap(time -> store.table()
                         .find(network, false)
                         .filter(ban -> ban.holdsAt(nowSeconds + time.toSeconds() + 1)))
-                .map(ban -> network + " already has a longer ban, which stays in force; to shorten it, unban it first");
+                .map(ban ->
+                        network + " already has a longer ban, which stays in effect; to shorten it, unban it first");
     }
 
     /** Whether a ban of this range would keep nobody out. */
@@ -196,14 +197,16 @@ public final class Bans implements Feature {
         if (config.get().trustedProxies().stream()
                 .anyMatch(proxies -> proxies.contains(first) || range.contains(proxies.network()))) {
             return Optional.of(network
-                    + " has addresses of trusted-proxies, which are never banned; ban the clients that they name");
+                    + " includes addresses in trusted-proxies, which cannot be banned; ban the clients behind the"
+                    + " proxy instead");
         }
         if (loadBalancers.stream().anyMatch(range::contains)) {
-            return Optional.of(network + " has the address of a load balancer, which is never banned");
+            return Optional.of(network + " includes the address of a load balancer, which cannot be banned");
         }
         return first.isLoopbackAddress() || first.isSiteLocalAddress() || first.getAddress()[0] == (byte) 0xfd
                 ? Optional.of(network
-                        + " is private; if a proxy or NAT in front has such an address, all its clients are locked out")
+                        + " is private; if a proxy or NAT in front of the load balancer uses such an address, all"
+                        + " its clients are locked out")
                 : Optional.empty();
     }
 
@@ -223,10 +226,10 @@ public final class Bans implements Feature {
             CompletableFuture<Replication> written = store.write(lifted);
             List<String> warnings = warnings(networks.stream()
                     .flatMap(one -> before.covering(one, now).isEmpty()
-                            ? Stream.of(one + " had no ban of its own")
+                            ? Stream.of(one + " is not in the list of bans")
                             : covering(one).stream()
                                     .limit(1)
-                                    .map(ban -> one + " stays banned as a part of " + ban.network())));
+                                    .map(ban -> one + " is still banned as part of " + ban.network())));
             return written.thenApply(stored -> new Changed(stored, warnings));
         });
     }

@@ -44,8 +44,9 @@ public record Network(long high, long low, int length) implements Comparable<Net
         high &= highMask(length);
         low &= lowMask(length);
         if (length > BITS || length < (isIpv4(high, low) ? MAPPED_BITS + WIDEST_IPV4 : WIDEST_IPV6)) {
-            throw new IllegalArgumentException("would lock out much of the Internet; ban at most a /" + WIDEST_IPV4
-                    + " of IPv4 or a /" + WIDEST_IPV6 + " of IPv6, or let some networks in with the filter allow");
+            throw new IllegalArgumentException(
+                    "would lock out much of the Internet; ban at most a /" + WIDEST_IPV4 + " of IPv4 or a /"
+                            + WIDEST_IPV6 + " of IPv6, or use the allow filter to admit only certain networks");
         }
     }
 
@@ -62,7 +63,7 @@ public record Network(long high, long low, int length) implements Comparable<Net
                 parts.length == 1 ? BITS : parts[1].matches("[0-9]{1,3}") ? before + Integer.parseInt(parts[1]) : -1;
         if (address.isEmpty() || length < 0 || length > BITS) {
             throw new IllegalArgumentException(
-                    QuotedText.quote(text) + " is no address or network such as 203.0.113.7 or 2001:db8::/48");
+                    QuotedText.quote(text) + " is not an IP address or network, such as 203.0.113.7 or 2001:db8::/48");
         }
         try {
             // A shorter prefix would turn an IPv4-mapped address into an IPv6 network.

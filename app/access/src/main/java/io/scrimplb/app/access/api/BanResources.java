@@ -74,7 +74,7 @@ public final class BanResources {
         if (!Set.of("address", "after", "limit").containsAll(request.query().keySet())
                 || !limit.matches("[0-9]{1,4}")
                 || Integer.parseInt(limit) > MAX_PAGE) {
-            return Reply.text(400, "the parameters are address, after, and limit from 0 to " + MAX_PAGE);
+            return Reply.text(400, "the allowed parameters are address, after and limit (0 to " + MAX_PAGE + ")");
         }
         int most = Integer.parseInt(limit);
         Optional<Network> address;
@@ -101,7 +101,9 @@ public final class BanResources {
             boolean timed = banning && body.has("for");
             if (body.size() > (timed ? 2 : 1) || !request.query().isEmpty()) {
                 return Reply.text(
-                        400, "there are no parameters, and the body has only addresses" + (banning ? " and for" : ""));
+                        400,
+                        "this request takes no query parameters, and its body may contain only addresses"
+                                + (banning ? " and for" : ""));
             }
             String who = "operator " + request.caller().name();
             Bans.Changed changed = (banning
@@ -121,14 +123,14 @@ public final class BanResources {
                 return Reply.text(409, String.valueOf(refused.getMessage()));
             }
             if (e.getCause() instanceof RejectedExecutionException) {
-                return Reply.text(504, "this load balancer is about to stop; repeat the request at another one");
+                return Reply.text(504, "this load balancer is shutting down; retry on another load balancer");
             }
             throw new IOException(e);
         } catch (TimeoutException e) {
-            return Reply.text(504, "no answer in " + WAIT_SECONDS + " s; repeat the request");
+            return Reply.text(504, "timed out after " + WAIT_SECONDS + " s; retry the request");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return Reply.text(504, "this load balancer is about to stop; repeat the request at another one");
+            return Reply.text(504, "this load balancer is shutting down; retry on another load balancer");
         }
     }
 
@@ -143,8 +145,8 @@ public final class BanResources {
     private static List<Network> networks(JsonNode body) {
         JsonNode addresses = body.path("addresses");
         if (!addresses.isArray() || addresses.isEmpty() || addresses.size() > MAX_ADDRESSES) {
-            throw new IllegalArgumentException(
-                    "name 1 to " + MAX_ADDRESSES + " addresses or networks, as in {\"addresses\": [\"203.0.113.7\"]}");
+            throw new IllegalArgumentException("specify 1 to " + MAX_ADDRESSES
+                    + " addresses or networks, as in {\"addresses\": [\"203.0.113.7\"]}");
         }
         List<Network> networks = new ArrayList<>();
         addresses.forEach(one -> networks.add(Network.parse(one.asText())));

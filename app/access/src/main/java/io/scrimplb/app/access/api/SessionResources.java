@@ -57,7 +57,7 @@ public final class SessionResources {
     private static final long WAIT_SECONDS = 60;
 
     private static final Reply TOO_MANY =
-            Reply.text(429, "too many logins were tried; try again in a moment").with("Retry-After", "5");
+            Reply.text(429, "too many login attempts; try again in a moment").with("Retry-After", "5");
 
     /**
      * A link to the console.
@@ -179,20 +179,21 @@ public final class SessionResources {
         if (body.has("ticket")) {
             return sessions.redeem(body.path("ticket").asText())
                     .thenApply(session -> session.map(this::begun)
-                            .orElseGet(() -> unauthorized(
-                                    "this link was used already, or has expired; 'scrimp console' prints a new one")));
+                            .orElseGet(() ->
+                                    unauthorized("this link has already been used or has expired; run 'scrimp console'"
+                                            + " to get a new one")));
         }
         if (!body.has("user") || !body.has("password")) {
-            return now(Reply.text(400, "send a ticket, or a user and a password"));
+            return now(Reply.text(400, "the request must contain either a ticket, or a user and a password"));
         }
         // One configuration for the hash and the role, whatever a reload does meanwhile.
         ConsoleConfig users =
                 config.get().filter(one -> !one.hashes().isEmpty()).orElse(null);
         if (users == null) {
-            return now(unauthorized("the console has no users; log in with the link of 'scrimp console'"));
+            return now(unauthorized("the console has no users; log in with the link from 'scrimp console'"));
         }
         String name = body.path("user").asText();
-        Reply wrong = unauthorized("the name or the password is wrong");
+        Reply wrong = unauthorized("incorrect user name or password");
         Long client = ClientAddresses.clientKey(request.client());
         if (!enter(client)) {
             return now(TOO_MANY);
@@ -227,7 +228,7 @@ public final class SessionResources {
     private CompletableFuture<Reply> logOut(AdminRequest request) {
         return sessions.end(request.caller().credential())
                 .thenApply(ended -> ended.map(SessionResources::loggedOut)
-                        .orElseGet(() -> Reply.text(200, "this is no session, so nothing has ended")));
+                        .orElseGet(() -> Reply.text(200, "the request has no session to end")));
     }
 
     /**
@@ -245,26 +246,25 @@ public final class SessionResources {
         ConsoleConfig console =
                 config.get().filter(one -> one.login().isPresent()).orElse(null);
         if (console == null) {
-            return now(Reply.text(404, "the console has no login"));
+            return now(Reply.text(404, "no login is configured for the console"));
         }
         return ConsoleDomain.user(console, request.headers())
                 .map(user -> sessions.ticket(user)
                         .thenApply(ticket -> Reply.text(303, "logged in").with("Location", LANDING + ticket.text())))
-                .orElseGet(
-                        () -> now(
-                                Reply.text(
-                                        403,
-                                        "you are logged in, but neither your e-mail address nor a group of yours is among the operators or viewers of the console")));
+                .orElseGet(() -> now(Reply.text(
+                        403,
+                        "you are logged in, but neither your e-mail address nor any of"
+                                + " your groups is listed as an operator or viewer of the console")));
     }
 
     /** A session gets no link. With one, it would outlast its own end and the removal of its user. */
     private CompletableFuture<Reply> link(
             AdminRequest request, Optional<String> published, Optional<InetSocketAddress> admin) throws IOException {
         if (!request.caller().ownsProcess() || !request.caller().credential().equals(CredentialRef.NONE)) {
-            return now(
-                    Reply.text(
-                            403,
-                            "a link needs the admin-token, or 'scrimp console' on the machine of a load balancer, as its user or with sudo"));
+            return now(Reply.text(
+                    403,
+                    "creating a login link requires the admin-token; alternatively, run 'sudo"
+                            + " scrimp console' on a load balancer"));
         }
         String role = json.readTree(request.body().length == 0 ? "{}" : request.text())
                 .path("role")
@@ -275,19 +275,22 @@ public final class SessionResources {
         }
         if (published.isEmpty() && admin.isEmpty()) {
             return now(Reply.text(
-                    409, "the console is served nowhere; set admin-address, or console.domain with certificates"));
+                    409,
+                    "the console is not served at any address; set admin-address, or console.domain with"
+                            + " certificates"));
         }
         String base = published.orElseGet(() -> adminUrl(admin.orElseThrow()));
         Optional<String> forward = published.isPresent() ? Optional.empty() : sshForward(admin.orElseThrow());
         if (!sessions.arePossible()) {
-            Optional<String> note = Optional.of(
-                    "this link logs nobody in, because the cluster has no secret; to make changes in the console, set cluster-secret or admin-token");
+            Optional<String> note =
+                    Optional.of("this link does not log you in, because the cluster has no secret; to make changes in"
+                            + " the console, set cluster-secret or admin-token");
             return now(Reply.jsonLine(
                     200, new Link(forward, note, base + "/", Optional.empty(), Optional.empty(), Optional.empty())));
         }
         Optional<String> note = published.isEmpty()
                         && config.get().flatMap(ConsoleConfig::domain).isPresent()
-                ? Optional.of("the console is not served at its domain; 'scrimp status' says why")
+                ? Optional.of("the console is not served at its domain; run 'scrimp status' for the reason")
                 : Optional.empty();
         return sessions.ticket(new ConsoleSessions.User(LINK_USER, operator, ""))
                 .thenApply(ticket -> {
@@ -329,7 +332,7 @@ public final class SessionResources {
         byte[] password =
                 json.readTree(request.text()).path("password").asText("").getBytes(StandardCharsets.UTF_8);
         if (password.length == 0 || password.length > Bcrypt.MAX_PASSWORD_BYTES) {
-            return now(Reply.text(422, "the password must have 1 to " + Bcrypt.MAX_PASSWORD_BYTES + " bytes"));
+            return now(Reply.text(422, "the password must be 1 to " + Bcrypt.MAX_PASSWORD_BYTES + " bytes long"));
         }
         return passwords
                 .get()

@@ -62,7 +62,9 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
         if (own == null) {
             remove(request);
         } else {
-            ParsedRequest.of(request).explain(() -> "the login " + own.config().name() + " answers this path");
+            ParsedRequest.of(request)
+                    .explain(() ->
+                            "this path is handled by the login " + own.config().name());
             var unused = request.suspend(() -> {});
         }
         return null;

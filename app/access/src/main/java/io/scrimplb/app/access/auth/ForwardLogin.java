@@ -43,8 +43,8 @@ final class ForwardLogin implements Login {
     private static final String SET_COOKIE = "Set-Cookie";
 
     /** The service may have rules for paths, and would read this one differently from the application. */
-    private static final LocalReply DOT_SEGMENT =
-            LocalReply.ambiguousPath("some programs would find a dot segment or a host in the path");
+    private static final LocalReply DOT_SEGMENT = LocalReply.ambiguousPath(
+            "the path is ambiguous: some servers would read part of it as a dot segment or a host name");
 
     private final LoginConfig config;
     private final LoginConfig.Forward service;

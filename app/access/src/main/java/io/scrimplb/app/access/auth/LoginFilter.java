@@ -16,7 +16,7 @@ record LoginFilter(AuthSpec rule, LoginConfig config, Login login) implements Re
 
     /** The status says why. */
     static final LocalReply UNUSABLE =
-            new LocalReply(503, ErrorCause.LOGIN_UNAVAILABLE, "the application cannot use its login here", 0);
+            new LocalReply(503, ErrorCause.LOGIN_UNAVAILABLE, "the application's login cannot be used here", 0);
 
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
@@ -28,7 +28,8 @@ record LoginFilter(AuthSpec rule, LoginConfig config, Login login) implements Re
         if (!covers(config, request)) {
             return UNUSABLE;
         }
-        ParsedRequest.of(request).explain(() -> "goes on only if the login " + config.name() + " knows the user");
+        ParsedRequest.of(request)
+                .explain(() -> "continues only if the login " + config.name() + " authenticates the user");
         return null;
     }
 

@@ -46,8 +46,7 @@ final class OidcLogin implements Login {
     private static final int MAX_BROWSER_COOKIES = 32;
     private static final Pattern CODE = Pattern.compile("[ -~]+");
     private static final Pattern ERROR = Pattern.compile("[a-z_]{1,40}");
-    private static final LocalReply NO_SUCH_PAGE =
-            new LocalReply(404, ErrorCause.BAD_REQUEST, "the login has no such page", 0);
+    private static final LocalReply NO_SUCH_PAGE = new LocalReply(404, ErrorCause.BAD_REQUEST, "no such login page", 0);
     private static final Logger log = LoggerFactory.getLogger(OidcLogin.class);
 
     private final LoginConfig.Oidc config;
@@ -142,13 +141,15 @@ final class OidcLogin implements Login {
         LoginAttempt attempt = attempt(response.getOrDefault("state", ""), browser, keys);
         if (attempt == null) {
             return LoginPages.failed(
-                    "It took too long, began in another browser, or your browser refuses cookies.", "/");
+                    "The login took too long or was started in another browser, or your browser blocks" + " cookies.",
+                    "/");
         }
         if (response.containsKey("error")
                 || !CODE.matcher(response.getOrDefault("code", "")).matches()) {
             String error = response.getOrDefault("error", "");
             return LoginPages.failed(
-                    "The provider has refused it" + (ERROR.matcher(error).matches() ? ": " + error : "") + ".",
+                    "The identity provider refused the login"
+                            + (ERROR.matcher(error).matches() ? ": " + error : "") + ".",
                     attempt.page());
         }
         return await(
@@ -160,7 +161,8 @@ final class OidcLogin implements Login {
                     }
                     return user.map(found -> logIn(found, attempt, later, keys))
                             .orElseGet(() -> LoginPages.failed(
-                                    "The provider has not confirmed it. It may be finished already.", attempt.page()));
+                                    "The identity provider did not confirm the login. You may already be logged in.",
+                                    attempt.page()));
                 });
     }
 

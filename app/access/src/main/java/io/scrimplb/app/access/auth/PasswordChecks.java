@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
 public final class PasswordChecks implements AutoCloseable {
     public static final Descriptor PASSWORD_CHECKS = new Descriptor(
             "scrimp_password_checks_total",
-            "Passwords that were not remembered: hashed and right or wrong, or refused because too many wait.");
+            "Password checks that missed the cache, by result: right, wrong, or refused because too many"
+                    + " checks were queued.");
 
     /** The worker earns a nanosecond of hashing in so many. */
     private static final int SHARE = 4;

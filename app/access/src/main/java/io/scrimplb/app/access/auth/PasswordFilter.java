@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
 final class PasswordFilter implements RequestFilter {
 
     private static final LocalReply UNAUTHORIZED = new LocalReply(
-                    401, ErrorCause.UNAUTHORIZED, "this page needs a name and a password", 0)
+                    401, ErrorCause.UNAUTHORIZED, "this page requires a user name and password", 0)
             .withHeader("WWW-Authenticate", "Basic realm=\"restricted\", charset=\"UTF-8\"");
 
     private static final LocalReply TOO_MANY =
-            new LocalReply(429, ErrorCause.RATE_LIMIT, "too many passwords were tried - please try again soon", 5);
+            new LocalReply(429, ErrorCause.RATE_LIMIT, "too many login attempts - please try again soon", 5);
 
     /** @param identity its name and hash, for the fingerprint */
     private record User(String hash, byte[] identity, HeaderEdit header) {}
@@ -123,7 +123,7 @@ final class PasswordFilter implements RequestFilter {
         if (credentials(request) == null) {
             return UNAUTHORIZED;
         }
-        ParsedRequest.of(request).explain(() -> "goes on only if the password is right, which is not checked here");
+        ParsedRequest.of(request).explain(() -> "continues only if the password is correct, which is not checked here");
         return null;
     }
 

@@ -44,18 +44,18 @@ public record BanCommands(CommandContext context) {
     public CommandSpec ban() {
         CommandSpec spec = CommandSpecs.create(
                 "ban",
-                "Keeps addresses or networks away from all applications.",
+                "Blocks addresses or networks from all applications.",
                 "",
                 "Example:  scrimp ban 203.0.113.7 --for 1h",
                 "          scrimp ban --file blocklist.txt --for 1d",
                 "",
-                "The ban holds on all load balancers, and ends open connections. It never",
-                "shortens an earlier ban. Members and commands are not affected.");
+                "The ban applies on all load balancers and closes open connections. It never",
+                "shortens an existing ban. Cluster members and commands are not affected.");
         OptionSpec length = CommandSpecs.text(
                 spec,
                 "--for",
                 "TIME",
-                "How long it lasts, such as 10m, 1h or 7d. Default: until 'scrimp unban'",
+                "Duration of the ban, such as 10m, 1h or 7d. Default: until 'scrimp unban'",
                 TokenFlags::ttl);
         return changing(spec, BANS, "Banned", () -> CommandSpecs.value(length));
     }
@@ -67,7 +67,7 @@ public record BanCommands(CommandContext context) {
                 "",
                 "Example:  scrimp unban 203.0.113.7",
                 "",
-                "Write a network as it was banned. 'scrimp bans ADDRESS' shows which one it is.");
+                "Specify a network exactly as it was banned; 'scrimp bans ADDRESS' shows it.");
         return changing(spec, "/api/v1/unbans", "Unbanned", Optional::empty);
     }
 
@@ -78,14 +78,14 @@ public record BanCommands(CommandContext context) {
         Supplier<Optional<String>> file = CommandSpecs.option(
                 spec,
                 "FILE",
-                "Reads one address from each line; # and ; begin a comment. - is standard input",
+                "Reads addresses from a file, one per line; # and ; start a comment. Use - for standard" + " input",
                 "--file");
         return CommandSpecs.runs(spec, () -> {
             List<Network> all = new ArrayList<>(given(named));
             if (file.get().isPresent()) {
                 read(file.get().get(), all);
             } else if (all.isEmpty()) {
-                throw new ParameterException(spec.commandLine(), "an address is missing; name one, or give --file");
+                throw new ParameterException(spec.commandLine(), "no address given; specify an address or --file");
             }
             all.sort(Network.BY_SHARD);
             ProcessApi process = context.loadBalancer(flags);
@@ -121,7 +121,8 @@ public record BanCommands(CommandContext context) {
             throw from == 0
                     ? failed
                     : new CommandFailure(
-                            failed.exitCode(), "only " + from + " of the addresses are done: " + failed.getMessage());
+                            failed.exitCode(),
+                            "only " + from + " of the addresses were processed: " + failed.getMessage());
         }
     }
 
@@ -148,7 +149,7 @@ public record BanCommands(CommandContext context) {
         CommandSpec spec = CommandSpecs.create(
                 "bans", "Lists the bans.", "", "Example:  scrimp bans", "          scrimp bans 203.0.113.7 --json");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        PositionalParamSpec named = addresses(spec, "0..1", "Lists only the bans that keep this address out");
+        PositionalParamSpec named = addresses(spec, "0..1", "Lists only the bans that cover this address");
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints JSON", "--json");
         return CommandSpecs.runs(spec, () -> {
             String query = given(named).stream()

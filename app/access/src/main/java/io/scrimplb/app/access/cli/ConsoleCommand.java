@@ -25,7 +25,7 @@ public record ConsoleCommand(CommandContext context) {
                 "Examples:  scrimp console",
                 "           scrimp console --role viewer",
                 "",
-                "The link works once, within ten minutes. Its session lasts a week;",
+                "The link works once and expires in ten minutes. The session lasts a week;",
                 "'scrimp token list' shows it, and 'scrimp revoke' ends it.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         OptionSpec role = CommandSpecs.text(
@@ -57,11 +57,12 @@ public record ConsoleCommand(CommandContext context) {
         context.out().flush();
         link.note().ifPresent(note -> context.err().println("Note: " + note));
         if (link.ticket().isPresent()) {
-            context.hint("\nIt logs in once, within ten minutes.");
+            context.hint("\nThe link works once and expires in ten minutes.");
         }
         link.sshForward()
                 .ifPresent(ports -> context.err()
-                        .println("On another computer, first run there:  ssh -L " + ports + " " + sshTarget()));
+                        .println("To open it on another computer, first run this there:  ssh -L " + ports + " "
+                                + sshTarget()));
     }
 
     /** The user and the address with which this shell was reached, as far as sudo has left them. */

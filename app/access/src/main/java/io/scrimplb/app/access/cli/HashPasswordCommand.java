@@ -14,9 +14,9 @@ public record HashPasswordCommand(CommandContext context) {
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "hash-password",
-                "Prints the hash of a password, for the filter auth.",
+                "Prints the hash of a password, for the auth filter.",
                 "",
-                "Without a terminal, it reads the first line of its standard input.",
+                "If there is no terminal, the password is the first line of standard input.",
                 "",
                 "Example:  scrimp hash-password",
                 "          \"filters\": [ { \"auth\": { \"users\": { \"anna\": \"HASH\" } } } ]");
@@ -31,7 +31,8 @@ public record HashPasswordCommand(CommandContext context) {
             if (arguments.getValue() != null) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
-                        "other users could see a password among the arguments; run the command without it");
+                        "a password on the command line is visible to other users; run the command without"
+                                + " it to be prompted");
             }
             context.out().println(new PasswordPrompt(context).hash("Password: "));
             return ExitCode.OK;

@@ -22,7 +22,7 @@ public final class AutoBanSchema implements ConfigSection {
                                     ScalarTypes.integer(2, 1_000),
                                     "Number of failed logins in quick succession that cause a ban.")
                             .mandatory(),
-                    Key.of("period", TIME, "Time in which that number of failures is forgiven.")
+                    Key.of("period", TIME, "Time it takes for that number of failures to be forgotten.")
                             .defaultsTo("10m"),
                     Key.of("duration", TIME, "How long the ban lasts.").defaultsTo("15m"),
                     Key.of(

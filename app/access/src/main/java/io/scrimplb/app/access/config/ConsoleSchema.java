@@ -32,35 +32,40 @@ public final class ConsoleSchema implements ConfigSection {
     private static final Key<String> DOMAIN = Key.of(
             "domain",
             NetworkTypes.EXACT_DOMAIN,
-            "Serves the console and the API at this domain, by HTTPS and behind a login. No application can have it.");
+            "Serves the console and the API at this domain, over HTTPS and behind a login. Applications"
+                    + " cannot use this domain.");
 
     private static final Key<String> LOGIN = Key.of(
             "login",
             ScalarTypes.NAME,
-            "Name of one of the logins, for emails and groups. Its domains must cover domain.");
+            "Name of the login that authenticates the users listed in emails and groups. Its domains must"
+                    + " include the console's domain.");
 
     private static final Key<Map<String, String>> USERS = Key.of(
                     "users",
                     new MapType<>("names and hashes", USER, AuthSchema.HASH),
-                    "Users with the bcrypt hashes of their passwords, from 'scrimp hash-password'.")
+                    "User names and their bcrypt password hashes, as printed by 'scrimp hash-password'.")
             .masked();
 
     private static final Key<List<String>> EMAILS = Key.of(
             "emails",
             new ListType<>("addresses and domains", AuthSchema.EMAIL),
-            "Addresses of users of the login. @example.com stands for all of that domain, and * for everybody whom the login knows.");
+            "E-mail addresses of the users who have this role. @example.com matches every address in that"
+                    + " domain, and * matches every authenticated user.");
 
     private static final Key<List<String>> GROUPS = Key.of(
             "groups",
             new ListType<>("groups", ScalarTypes.TEXT),
-            "Groups of users of the login. A user needs one of the emails, or one of the groups.");
+            "Groups whose members have this role. A user must match either emails or groups.");
 
     private static final ObjectType PEOPLE = ObjectType.optional(USERS, EMAILS, GROUPS);
 
     private static final Key<Values> OPERATORS = Key.of(
-            "operators", PEOPLE, "Who may change everything, invite machines and add applications of this machine.");
+            "operators",
+            PEOPLE,
+            "Users who can change all settings, invite machines and add applications on this machine.");
 
-    private static final Key<Values> VIEWERS = Key.of("viewers", PEOPLE, "Who may see everything, and change nothing.");
+    private static final Key<Values> VIEWERS = Key.of("viewers", PEOPLE, "Users with read-only access.");
 
     private static final Key<Values> CONSOLE = Key.of(
             "console",
@@ -94,12 +99,12 @@ public final class ConsoleSchema implements ConfigSection {
         roles.stream()
                 .flatMap(people -> people.users().keySet().stream())
                 .filter(name -> !names.add(name))
-                .forEach(name ->
-                        problems.add(console, VIEWERS, name + " is among the operators too; remove one of the two"));
+                .forEach(name -> problems.add(
+                        console, VIEWERS, name + " is also listed as an operator; remove one of the entries"));
         logins.stream()
                 .filter(login -> console.is(DOMAIN, login.hosts()::contains))
                 .forEach(login -> problems.add(
-                        console, DOMAIN, "is the host of the login " + login.name() + "; use another one"));
+                        console, DOMAIN, "is already used by the login " + login.name() + "; choose another domain"));
         boolean hasRules = roles.stream()
                 .anyMatch(
                         people -> !people.emails().isEmpty() || !people.groups().isEmpty());
@@ -110,25 +115,26 @@ public final class ConsoleSchema implements ConfigSection {
             problems.add(
                     console.origin(),
                     console.path(LOGIN),
-                    "is required with emails and groups; name one of the logins");
+                    "is required with emails and groups; set it to the name of an entry in logins");
         }
     }
 
     private static Optional<String> loginFault(Values console, Optional<LoginConfig> login, boolean hasRules) {
         if (login.isEmpty()) {
-            return Optional.of("is not among logins; add it there, or correct the name");
+            return Optional.of("is not defined in logins; add it there, or correct the name");
         }
         if (!console.is(DOMAIN, login.get()::covers)) {
-            return Optional.of("needs a domain of the console that the domains of that login cover; set both");
+            return Optional.of("requires a console domain that is covered by the login's domains; set both");
         }
         if (login.get().kind() instanceof LoginConfig.Forward forward
                 && forward.signIn().orElse("").startsWith("/")) {
-            return Optional.of("signs in at a path of each domain, but no application can have a path of the console's;"
-                    + " give its sign-in a whole URL on another domain");
+            return Optional.of(
+                    "has a relative sign-in path, which cannot be served on the console's domain; set its sign-in"
+                            + " to a full URL on another domain");
         }
         return hasRules
                 ? Optional.empty()
-                : Optional.of("lets nobody in; add emails or groups to operators or viewers");
+                : Optional.of("does not admit any user; add emails or groups to operators or viewers");
     }
 
     private static Optional<LoginConfig> login(Values console, List<LoginConfig> logins) {

@@ -34,7 +34,7 @@ public final class LoginSchema implements ConfigSection {
         if (text.matches("[\\w.~!#$%&'+^`|-]{1,128}\\*?")) {
             return text.replace("*", "");
         }
-        throw new BadValueException("must be the name of a cookie, or its beginning, not " + QuotedText.quote(text));
+        throw new BadValueException("must be a cookie name or a prefix of one, not " + QuotedText.quote(text));
     });
 
     private static final ScalarType<String> SIGN_IN_URL = new ScalarType<>("URL or path", text -> {
@@ -47,7 +47,8 @@ public final class LoginSchema implements ConfigSection {
 
     private static final ScalarType<String> DOMAIN = new ScalarType<>(NetworkTypes.DOMAIN.label(), text -> {
         if (text.equals("*")) {
-            throw new BadValueException("a login needs its domains by name, such as example.com and *.example.com");
+            throw new BadValueException(
+                    "a login must list its domains explicitly, such as example.com and *.example.com");
         }
         return NetworkTypes.DOMAIN.parse(text);
     });
@@ -56,7 +57,7 @@ public final class LoginSchema implements ConfigSection {
         URI url = ScalarTypes.URL.parse(text);
         if (!url.getScheme().equals("https") && !(url.getScheme().equals("http") && LoginConfig.Oidc.isLoopback(url))) {
             throw new BadValueException(
-                    "must begin with https://, unless the provider is at localhost; for a private authority, set ca");
+                    "must begin with https://, unless the provider is at localhost; for a private CA, set" + " ca");
         }
         if (url.getRawQuery() != null || url.getRawFragment() != null || text.contains("/.well-known/")) {
             throw new BadValueException(
@@ -65,81 +66,87 @@ public final class LoginSchema implements ConfigSection {
         return url;
     });
 
-    private static final Key<String> NAME =
-            Key.of("name", ScalarTypes.NAME, "What the filter auth calls it.").mandatory();
+    private static final Key<String> NAME = Key.of(
+                    "name", ScalarTypes.NAME, "Name by which auth filters refer to this login.")
+            .mandatory();
 
     private static final Key<URI> URL = Key.of(
             "url",
             ScalarTypes.URL,
-            "Forward auth: is asked about each request. 2xx lets the request pass; other answers go to the client.");
+            "URL of the forward auth service, which is consulted for each request. A 2xx response allows"
+                    + " the request; any other response is returned to the client.");
 
     private static final Key<String> APPLICATION = Key.of(
                     "application",
                     ScalarTypes.NAME,
-                    "Your application that answers url, if this load balancer serves it. Default: the load balancer"
-                            + " connects to the host in url.")
+                    "Name of the application that handles url, if it is behind this load balancer."
+                            + " Default: the load balancer connects to the host in url.")
             .protective();
 
     private static final Key<String> SIGN_IN = Key.of(
             "sign-in",
             SIGN_IN_URL,
-            "Where a browser goes if url answers 401, such as /oauth2/start?rd={url}. {url} stands for the page that it"
-                    + " asked for.");
+            "Where to redirect a browser when the auth service returns 401, such as"
+                    + " /oauth2/start?rd={url}. {url} is replaced by the requested URL.");
 
     private static final Key<URI> ISSUER = Key.of(
                     "issuer",
                     ISSUER_URL,
-                    "URL of the provider, as it names itself. Register https://DOMAIN/.scrimp/login/NAME/callback as redirect URI there.")
+                    "Issuer URL of the provider. Register https://DOMAIN/.scrimp/login/NAME/callback as a"
+                            + " redirect URI with the provider.")
             .mandatory();
 
     private static final Key<String> CLIENT_ID = Key.of(
-                    "client-id", ScalarTypes.TEXT, "What the provider calls this client.")
+                    "client-id", ScalarTypes.TEXT, "Client ID issued by the provider.")
             .mandatory();
 
     private static final Key<String> CLIENT_SECRET = Key.of(
                     "client-secret",
                     ScalarTypes.TEXT,
-                    "The secret that the provider gave this client. A public client has none.")
+                    "Client secret issued by the provider. Omit it for a public client.")
             .masked();
 
     private static final Key<PemTypes.Authorities> CA = Key.of(
             "ca",
             PemTypes.AUTHORITIES,
-            "PEM file with the authority that signed the provider's certificate. Default: the authorities that Java trusts.");
+            "PEM file with the CA that signed the provider's certificate. Default: the CAs that Java" + " trusts.");
 
     private static final Key<List<String>> SCOPES = Key.of(
             "scopes",
             new ListType<>("scopes", ScalarTypes.TEXT),
-            "What to ask the provider for, besides openid. Default: email, profile and groups, as far as it offers them.");
+            "Scopes to request in addition to openid. Default: email, profile and groups, if the provider"
+                    + " supports them.");
 
     private static final Key<Duration> SESSION_TIME = Key.of(
                     "session-time",
                     ScalarTypes.duration(Duration.ofMinutes(1), Duration.ofDays(90)),
-                    "How long a login lasts. Whoever is removed at the provider keeps access until then.")
+                    "Lifetime of a session. A user who is removed at the provider keeps access until the"
+                            + " session expires.")
             .defaultsTo("12h");
 
     private static final Key<Values> OIDC = Key.of(
             "oidc",
             ObjectType.optional(ISSUER, CLIENT_ID, CLIENT_SECRET, CA, SCOPES, SESSION_TIME),
-            "OpenID Connect, in place of url.");
+            "OpenID Connect settings. Use either this key or url.");
 
     private static final Key<List<String>> HEADERS = Key.of(
                     "headers",
                     new ListType<>("header names", FilterSchema.HEADER_NAME),
-                    "Headers in which the login tells the application who the user is. They are removed from all"
-                            + " requests of clients.")
+                    "Headers that pass the user's identity to the application. They are removed from all"
+                            + " client requests.")
             .defaultsTo("Remote-User,Remote-Groups,Remote-Email,Remote-Name");
 
     private static final Key<List<String>> COOKIES = Key.of(
                     "cookies",
                     new ListType<>("cookie names", COOKIE),
-                    "Session cookies of the service at url. No tenant gets a cookie whose name begins with one of these.")
+                    "Name prefixes of the auth service's session cookies. Matching cookies are never sent"
+                            + " to a tenant.")
             .defaultsTo("authelia_session,authentik_,_oauth2_proxy");
 
     private static final Key<List<String>> DOMAINS = Key.of(
                     "domains",
                     new ListType<>("domains", DOMAIN),
-                    "Domains whose applications may use it, such as *.example.com.")
+                    "Domains whose applications may use this login, such as *.example.com.")
             .mandatory()
             .protective();
 
@@ -149,7 +156,7 @@ public final class LoginSchema implements ConfigSection {
                     "logins",
                     ObjectType.optional(NAME, URL, APPLICATION, SIGN_IN, OIDC, HEADERS, COOKIES, DOMAINS)
                             .checkedBy(LoginSchema::fault)),
-            "Services that log users in, for the filter auth. Should be the same on all load balancers.");
+            "Services that log users in, for the auth filter. Should be the same on all load balancers.");
 
     @Override
     public Key<List<Values>> key() {
@@ -171,7 +178,7 @@ public final class LoginSchema implements ConfigSection {
             return Optional.of(login.has(URL) ? "has both url and oidc; remove one" : "needs url or oidc");
         }
         if (login.is(DOMAINS, List::isEmpty)) {
-            return Optional.of("domains is empty; add those whose applications may use this login");
+            return Optional.of("domains is empty; add the domains whose applications may use this login");
         }
         return Stream.<Key<?>>of(APPLICATION, SIGN_IN, COOKIES)
                 .filter(key -> login.has(OIDC) && login.has(key))

@@ -278,7 +278,7 @@ class BansTest {
 
         IntStream.range(0, 20).forEach(i -> b.ban("203.0.113." + i, HOUR));
         assertThat(b.host.process().files.problems())
-                .filteredOn(problem -> problem.message().contains("banned"))
+                .filteredOn(problem -> problem.message().contains("bans may be lost"))
                 .hasSize(1);
     }
 
@@ -289,7 +289,7 @@ class BansTest {
                 .mapToObj(i -> new Network(0x2001L << 48, i, 128))
                 .toList();
         answer(a.bans.ban(all, HOUR, "test"));
-        assertThatThrownBy(() -> a.ban(CLIENT, HOUR)).hasMessageContaining("more than 120000 bans");
+        assertThatThrownBy(() -> a.ban(CLIENT, HOUR)).hasMessageContaining("limit of 120000 bans");
         assertThat(a.ban("2001::1", Optional.empty()).replication().on()).containsExactly("lb-a");
         AtomicInteger onItsWay = new AtomicInteger();
         network.tap(message -> {
@@ -398,9 +398,9 @@ class BansTest {
         Balancer a = start('a');
 
         assertThatThrownBy(() -> a.ban("198.51.100.1", HOUR))
-                .hasMessageContaining("trusted-proxies, which are never banned");
+                .hasMessageContaining("trusted-proxies, which cannot be banned");
         assertThatThrownBy(() -> a.ban("192.0.2.97", HOUR))
-                .hasMessageContaining("load balancer, which is never banned");
+                .hasMessageContaining("load balancer, which cannot be banned");
         assertThat(a.ban("192.0.2.0/24", HOUR).warnings())
                 .singleElement()
                 .asString()
@@ -410,8 +410,9 @@ class BansTest {
                 .singleElement()
                 .asString()
                 .contains("locked out");
-        assertThat(a.unban("192.0.2.1").warnings()).containsExactly("192.0.2.1 stays banned as a part of 192.0.2.0/24");
-        assertThat(a.unban(CLIENT).warnings()).containsExactly(CLIENT + " had no ban of its own");
+        assertThat(a.unban("192.0.2.1").warnings())
+                .containsExactly("192.0.2.1 is still banned as part of 192.0.2.0/24");
+        assertThat(a.unban(CLIENT).warnings()).containsExactly(CLIENT + " is not in the list of bans");
     }
 
     @Test

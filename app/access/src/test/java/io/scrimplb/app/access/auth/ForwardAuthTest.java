@@ -301,7 +301,7 @@ final class ForwardAuthTest {
         assertThat(site.problems())
                 .singleElement()
                 .asString()
-                .contains("names the login sso, which this load balancer");
+                .contains("refers to the login sso, which is not defined on this load balancer");
     }
 
     @Test

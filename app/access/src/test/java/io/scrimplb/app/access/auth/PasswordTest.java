@@ -301,10 +301,10 @@ final class PasswordTest {
             {}                                              | needs users
             null                                            | auth
             {'users': {}}                                   | users is empty
-            {'users': {'anna': 'hunter2'}}                  | 'scrimp hash-password' makes one
+            {'users': {'anna': 'hunter2'}}                  | create one with 'scrimp hash-password'
             {'users': {'anna': '$apr1$hunter2'}}            | is not a bcrypt hash
             {'users': {'anna': '$$2b$$04$$hunter2'}}        | doubled dollar signs
-            {'users': {'anna': 'COSTLY'}}                   | has the cost 15
+            {'users': {'anna': 'COSTLY'}}                   | has a bcrypt cost of 15
             {'users': {'anna': 'HASH'}, 'login': 'sso'}     | has both users and login
             {'users': {'anna': 'HASH'}, 'groups': 'admins'} | groups works only with a login
             {'login': 'sso', 'emails': []}                  | emails is empty

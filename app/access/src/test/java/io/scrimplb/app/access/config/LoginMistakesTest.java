@@ -40,12 +40,12 @@ final class LoginMistakesTest {
         assertThat(notes("x.a.test", "login: gat"))
                 .singleElement()
                 .asString()
-                .contains("static-backends[0].filters[0]", "names the login gat,", "503");
+                .contains("static-backends[0].filters[0]", "refers to the login gat,", "503");
         assertThat(notes("a.test", "login: gate").toString()).contains("outside its domains", "clients of a.test");
         assertThat(notes("x.a.test", "login: gate, groups: g").toString()).contains("need a login with oidc");
-        assertThat(notes("x.a.test", "login: world").toString()).contains("would let in everybody");
+        assertThat(notes("x.a.test", "login: world").toString()).contains("would admit everyone");
         assertThat(file("filters: [{auth: {login: gate}}]").load().warnings().toString())
-                .contains("names the login gate");
+                .contains("refers to the login gate");
     }
 
     @Test
@@ -63,7 +63,7 @@ final class LoginMistakesTest {
         assertThat(file("logins: [{name: a, url: 'http://a/', domains: '*', issuer: x, redirect-uri: y}]")
                         .problems()
                         .toString())
-                .contains("needs its domains by name", "belongs in \"oidc\"", "/callback at the provider");
+                .contains("must list its domains explicitly", "belongs in \"oidc\"", "/callback at the provider");
         assertThat(file("filters: [{auth: {users: {anna: 'anna:$2y$05$abc'}}}]")
                         .problems()
                         .toString())

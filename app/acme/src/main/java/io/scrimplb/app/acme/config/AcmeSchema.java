@@ -30,52 +30,57 @@ public final class AcmeSchema implements ConfigSection {
     private static final Key<String> EMAIL = TlsSchema.ACCOUNT_EMAIL;
     private static final Key<Boolean> TERMS = TlsSchema.ACCOUNT_TERMS;
     private static final Key<URI> DIRECTORY =
-            Key.of("directory", ScalarTypes.URL, "URL of the authority's ACME directory. Default: Let's Encrypt.");
+            Key.of("directory", ScalarTypes.URL, "URL of the CA's ACME directory. Default: Let's Encrypt.");
     private static final Key<Path> CA = Key.of(
             "ca",
             ScalarTypes.FILE,
-            "PEM file with the root certificates of your own authority. Names such as shop.internal are"
-                    + " ordered only if this is set.");
+            "PEM file with the root certificates of a private CA. Certificates for names such as"
+                    + " shop.internal are ordered only if this is set.");
     private static final Key<Provider> DNS_PROVIDER = DnsProviderSchema.providerKey(
-            Provider.COMMAND, "Who has the zone. built-in stands for the load balancers that have dns.address.");
+            Provider.COMMAND,
+            "DNS provider that hosts the zone. built-in uses the load balancers on which dns.address is" + " set.");
     private static final Key<String> DNS_ZONE = Key.of(
             "zone",
             NetworkTypes.EXACT_DOMAIN,
-            "The zone at that provider, for the names in it. Default: the zone of each name is looked up in DNS.");
+            "Zone to update at the provider, for names inside that zone. Default: the zone of each name is"
+                    + " looked up in DNS.");
     private static final Key<List<HostPort>> RESOLVERS = Key.of(
             "resolvers",
             new ListType<>("host:port", NetworkTypes.HOST_PORT),
-            "Resolvers that see your zones as the authority does, such as 1.1.1.1:53. Default: those of /etc/resolv.conf.");
+            "DNS resolvers that have the same view of your zones as the CA, such as 1.1.1.1:53. Default:"
+                    + " the resolvers in /etc/resolv.conf.");
     private static final Key<Values> DNS = Key.of(
             "dns",
             DnsProviderSchema.object(DNS_PROVIDER, DNS_ZONE, RESOLVERS),
-            "Where the load balancer creates the TXT records of dns-01. Wildcards need this or dns-hook.");
+            "DNS provider at which the TXT records for dns-01 challenges are created. Wildcard"
+                    + " certificates require this key or dns-hook.");
     private static final Key<Path> DNS_HOOK = Key.of(
             "dns-hook",
             ScalarTypes.FILE,
-            "Program that adds and removes a TXT record at a provider that dns does not know. It is called with"
-                    + " present NAME VALUE and later cleanup NAME VALUE.");
+            "Program that adds and removes TXT records, for providers that the dns key does not support."
+                    + " It is called with the arguments present NAME VALUE, and later with cleanup NAME VALUE.");
     private static final Key<AcmeConfig.Challenge> CHALLENGE = Key.of(
                     "challenge",
                     ScalarTypes.choice("challenge", AcmeConfig.Challenge.class),
-                    "How to prove to the authority that you control a name. auto uses http-01; after failures"
-                            + " tls-alpn-01, then dns-01 if dns is set. Wildcards always use dns-01.")
+                    "How to prove to the CA that you control a name. auto tries http-01 first, then falls"
+                            + " back to tls-alpn-01, and to dns-01 if dns is set. Wildcards always use dns-01.")
             .defaultsTo("auto");
     private static final Key<Boolean> CHECK = Key.of(
                     "check",
                     ScalarTypes.BOOLEAN,
-                    "Checks before an order that the name leads to this load balancer, directly or through a CDN.")
+                    "Before ordering a certificate, checks that the domain points to this load balancer,"
+                            + " directly or through a CDN.")
             .defaultsTo("true");
     private static final Key<Integer> HTTP_PORT = Key.of(
                     "http-port",
                     NetworkTypes.PORT,
-                    "Port to which the authority connects for http-01. Public authorities use 80 only.")
+                    "Port to which the CA connects for http-01. Public CAs always use port 80.")
             .defaultsTo("80");
 
     private static final Key<Values> ACME = Key.of(
             "acme",
             ObjectType.optional(EMAIL, TERMS, DIRECTORY, CA, DNS, DNS_HOOK, CHALLENGE, CHECK, HTTP_PORT),
-            "Orders certificates automatically, from Let's Encrypt by default. A change needs a restart.");
+            "Orders certificates automatically, from Let's Encrypt by default. Changing it requires a" + " restart.");
 
     @Override
     public Key<Values> key() {
@@ -114,14 +119,15 @@ public final class AcmeSchema implements ConfigSection {
             problems.add(
                     acme.origin(CHALLENGE),
                     acme.path(DNS),
-                    "is required with challenge dns-01: name your DNS provider there, or a program in dns-hook");
+                    "is required with challenge dns-01; configure your DNS provider there, or set dns-hook");
         }
         // Any port with plain HTTP will do, because a proxy in front may forward port 80 to it.
         if (acme.is(CHALLENGE, AcmeConfig.Challenge.HTTP_01::equals) && !TlsSchema.answersPlainHttp(balancer)) {
             problems.add(
                     acme,
                     CHALLENGE,
-                    "is http-01, but no port may answer plain HTTP for it: remove https-redirect-port, or set challenge to auto or tls-alpn-01");
+                    "is http-01, but no plain HTTP port is available for the challenge; remove"
+                            + " https-redirect-port, or set challenge to auto or tls-alpn-01");
         }
     }
 
@@ -129,8 +135,8 @@ public final class AcmeSchema implements ConfigSection {
     public void warn(Values acme, ConfigWarnings warnings) {
         if (!isOn(acme)) {
             warnings.add(
-                    acme.path()
-                            + " has no email and agree-to-terms, so certificates are ordered only if HTTPS is turned on in the console");
+                    acme.path() + " does not set email and agree-to-terms, so certificates are ordered only if HTTPS is"
+                            + " turned on in the console");
         }
     }
 

@@ -63,14 +63,14 @@ record AcmeAccount(URL location, KeyPair pair, Instant created) {
                     factory.generatePublic(new X509EncodedKeySpec(bytes(json, "public"))),
                     factory.generatePrivate(new PKCS8EncodedKeySpec(bytes(json, "private"))));
             if (!PrivateKeys.belongTogether(pair.getPrivate(), pair.getPublic())) {
-                throw new GeneralSecurityException("the keys of the account do not belong together");
+                throw new GeneralSecurityException("the public and private keys of the account do not match");
             }
             return new AcmeAccount(
                     URI.create(json.path("location").asText()).toURL(),
                     pair,
                     Instant.ofEpochMilli(json.path("created").asLong()));
         } catch (JsonProcessingException | MalformedURLException | RuntimeException e) {
-            throw new GeneralSecurityException("it holds no valid account");
+            throw new GeneralSecurityException("it does not contain a valid account");
         }
     }
 

@@ -111,7 +111,7 @@ final class AcmeClient {
                     .bindRenewalInfo(URI.create(address + (address.endsWith("/") ? "" : "/") + name.get())
                             .toURL());
         } catch (MalformedURLException e) {
-            throw new AcmeException("the authority's URL for renewal information is not valid", e);
+            throw new AcmeException("the CA's URL for renewal information is not valid", e);
         }
         Optional<Instant> again = info.fetch();
         Instant start = info.getSuggestedWindowStart();

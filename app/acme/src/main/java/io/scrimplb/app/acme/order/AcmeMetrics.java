@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.LongAdder;
 /** The metrics of automatic certificates. Thread-safe. */
 final class AcmeMetrics {
     static final Descriptor ACME_ORDERS =
-            new Descriptor("scrimp_acme_orders_total", "Finished certificate orders of this load balancer.");
+            new Descriptor("scrimp_acme_orders_total", "Certificate orders finished by this load balancer.");
     private static final Descriptor ACME_LEADS =
             new Descriptor("scrimp_acme_leads", "1 on the load balancer that orders certificates, 0 on the others.");
 

@@ -192,7 +192,10 @@ final class AcmeOrder {
             if (replaces.isEmpty() || !OrderFailure.worthANewOrder(e)) {
                 throw e;
             }
-            LOG.debug("the authority refused an order for {} that names its predecessor: {}", host, e.getMessage());
+            LOG.debug(
+                    "the CA refused an order for {} that refers to the certificate it replaces: {}",
+                    host,
+                    e.getMessage());
             order = login.newOrder().domain(host).create();
         }
         context.ordered(host, order.getLocation().toString());
@@ -252,7 +255,8 @@ final class AcmeOrder {
             }
         }
         // The order may even be valid, if another load balancer finalized it; the key is there then.
-        String why = order.getError().map(OrderFailure::text).orElse("the order ended as " + order.getStatus());
+        String why =
+                order.getError().map(OrderFailure::text).orElse("the order ended with status " + order.getStatus());
         throw OrderFailure.authority(why)
                 .resumable(isUsable(order.getStatus(), keys.get(host, url).isPresent()));
     }
@@ -263,7 +267,7 @@ final class AcmeOrder {
         try {
             return IssuedCertificate.checked(host, signed.getCertificateChain(), pair.getPrivate());
         } catch (GeneralSecurityException e) {
-            throw OrderFailure.authority("the certificate from the authority is not usable: " + e.getMessage());
+            throw OrderFailure.authority("the certificate from the CA is not usable: " + e.getMessage());
         }
     }
 }

@@ -69,11 +69,11 @@ final class AcmeState {
                 ledger.merge(OrderLedger.Part.fromJson(mapper.readTree(text.get())), now());
             }
         } catch (JsonProcessingException e) {
-            LOG.warn("{} is not used: it is not valid JSON", directory.path().resolve(LEDGER));
+            LOG.warn("ignoring {}: it is not valid JSON", directory.path().resolve(LEDGER));
         } catch (JsonBindingException e) {
-            LOG.warn("{} is not used: {}", directory.path().resolve(LEDGER), e.getMessage());
+            LOG.warn("ignoring {}: {}", directory.path().resolve(LEDGER), e.getMessage());
         } catch (IOException e) {
-            LOG.warn("{} is not used: {}", directory.path().resolve(LEDGER), IoErrorText.text(e));
+            LOG.warn("ignoring {}: {}", directory.path().resolve(LEDGER), IoErrorText.text(e));
         }
     }
 
@@ -82,7 +82,7 @@ final class AcmeState {
             Optional<String> text = directory.read(ACCOUNT);
             return text.isPresent() ? Optional.of(AcmeAccount.read(text.get())) : Optional.empty();
         } catch (IOException | GeneralSecurityException e) {
-            LOG.warn("{} is not used: {}", directory.path().resolve(ACCOUNT), IoErrorText.text(e));
+            LOG.warn("ignoring {}: {}", directory.path().resolve(ACCOUNT), IoErrorText.text(e));
             setAccountAside();
             return Optional.empty();
         }
@@ -91,9 +91,9 @@ final class AcmeState {
     /** Keeps a broken file from being overwritten by the next account, because somebody may still repair it. */
     private void setAccountAside() {
         try {
-            LOG.warn("it is kept as {}", directory.setAside(ACCOUNT));
+            LOG.warn("the file was renamed to {}", directory.setAside(ACCOUNT));
         } catch (IOException e) {
-            LOG.warn("it cannot be renamed: {}", IoErrorText.text(e));
+            LOG.warn("cannot rename the file: {}", IoErrorText.text(e));
         }
     }
 
@@ -189,7 +189,7 @@ final class AcmeState {
                 directory.delete(ACCOUNT);
                 unwritten.remove(ACCOUNT);
             } catch (IOException e) {
-                LOG.debug("the account stays on disk: {}", IoErrorText.text(e));
+                LOG.debug("cannot delete the account file: {}", IoErrorText.text(e));
             }
         }
     }
@@ -244,7 +244,7 @@ final class AcmeState {
             try {
                 directory.delete(PROBE);
             } catch (IOException e) {
-                LOG.debug("an empty file stays on disk: {}", IoErrorText.text(e));
+                LOG.debug("cannot delete an empty file: {}", IoErrorText.text(e));
             }
             return Optional.empty();
         }

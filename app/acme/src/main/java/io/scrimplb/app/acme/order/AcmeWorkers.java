@@ -67,10 +67,10 @@ final class AcmeWorkers {
         try {
             return events.submit(task).get(CALL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-            throw new IllegalStateException("the event thread of the automatic certificates is stuck", e);
+            throw new IllegalStateException("the ACME event thread is stuck", e);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RejectedExecutionException) {
-                throw new InterruptedException("the automatic certificates have ended");
+                throw new InterruptedException("the ACME service has stopped");
             }
             throw new IllegalStateException("a step of an order failed", e.getCause());
         }

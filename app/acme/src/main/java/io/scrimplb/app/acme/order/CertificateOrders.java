@@ -120,7 +120,7 @@ final class CertificateOrders {
                 entry.getValue().stop();
                 running.remove(entry.getKey());
                 if (counts) {
-                    String reason = "the order did not end within " + AcmeOrder.LONGEST.toMinutes() + " minutes";
+                    String reason = "the order did not finish within " + AcmeOrder.LONGEST.toMinutes() + " minutes";
                     failed(entry.getKey(), OrderFailure.local(reason).forAllHosts());
                     publisher.markStale();
                 }
@@ -199,7 +199,7 @@ final class CertificateOrders {
         if (!state.add(certificate)) {
             failed(
                     certificate.host(),
-                    OrderFailure.authority("the new certificate from the authority is no newer than the present one"));
+                    OrderFailure.authority("the new certificate from the CA is no newer than the current one"));
             return;
         }
         state.ledger()
@@ -213,7 +213,7 @@ final class CertificateOrders {
         context.saveLedgerOf(certificate.host());
         metrics.orderEnded(AcmeMetrics.ISSUED);
         LOG.info(
-                "{} has a certificate of {}, valid until {}",
+                "{} has a certificate from {}, valid until {}",
                 certificate.host(),
                 certificate.leaf().getIssuerX500Principal().getName(),
                 certificate.notAfter());
@@ -224,7 +224,7 @@ final class CertificateOrders {
         context.saveLedgerOf(host);
         metrics.orderEnded(failure.kind() == OrderFailure.Kind.AUTHORITY ? AcmeMetrics.FAILED : AcmeMetrics.PUT_OFF);
         LOG.warn(
-                "cannot {} the certificate of {}: {}; next attempt at {}",
+                "cannot {} the certificate for {}: {}; next attempt at {}",
                 state.certificates().certificate(host).isPresent() ? "renew" : "order",
                 host,
                 failure.reason(),

@@ -165,7 +165,7 @@ final class CertificateSharing {
         if (!hello.authority().equals(authority)) {
             if (otherAuthority.add(id)) {
                 LOG.warn(
-                        "load balancer {} gets its certificates from another authority, so it shares none with this one",
+                        "load balancer {} gets its certificates from another CA, so it shares none with" + " this one",
                         id);
             }
             return;

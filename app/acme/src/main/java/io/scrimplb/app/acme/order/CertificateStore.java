@@ -157,7 +157,7 @@ final class CertificateStore {
         try {
             directory.delete(file(certificate.host()));
         } catch (IOException e) {
-            LOG.debug("the old certificate of {} stays on disk: {}", certificate.host(), IoErrorText.text(e));
+            LOG.debug("cannot delete the old certificate for {}: {}", certificate.host(), IoErrorText.text(e));
         }
     }
 

@@ -108,8 +108,8 @@ final class DomainValidation {
         }
         if (result.outcome() == PreflightCheck.Outcome.NOBODY) {
             LOG.warn(
-                    "http://{} cannot be reached from here ({}); the certificate is ordered all the same, since this may be"
-                            + " due to address translation (NAT)",
+                    "http://{} cannot be reached from here ({}); ordering the certificate anyway, since"
+                            + " this may be due to address translation (NAT)",
                     host,
                     result.detail());
         }
@@ -154,7 +154,7 @@ final class DomainValidation {
                 prepare(challenge.get()).cleanup();
             }
         } catch (IOException e) {
-            LOG.debug("the record of an earlier attempt for {} is not removed: {}", host, e.getMessage());
+            LOG.debug("cannot remove the DNS record left by an earlier attempt for {}: {}", host, e.getMessage());
         }
     }
 
@@ -182,8 +182,8 @@ final class DomainValidation {
     private <T extends Challenge> T offered(Authorization authorization, Class<T> offered) throws OrderFailure {
         return authorization
                 .findChallenge(offered)
-                .orElseThrow(() -> OrderFailure.authority(
-                        "the authority does not offer " + ConfigNames.of(type) + " for " + host));
+                .orElseThrow(
+                        () -> OrderFailure.authority("the CA does not offer " + ConfigNames.of(type) + " for " + host));
     }
 
     private static void validate(Authorization authorization, Challenge challenge)

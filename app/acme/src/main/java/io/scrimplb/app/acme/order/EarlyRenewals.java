@@ -29,7 +29,8 @@ final class EarlyRenewals {
         if (!state.wanted().hosts().contains(host)) {
             return new RenewalReply(
                     Outcome.UNKNOWN,
-                    "there is no automatic certificate of that name; GET /api/v1/certificates lists all certificates");
+                    "there is no automatic certificate with that name; GET /api/v1/certificates lists all"
+                            + " certificates");
         }
         Instant now = state.now();
         Optional<Instant> earliest = state.certificates().certificate(host).map(EarlyRenewals::earliest);
@@ -38,9 +39,9 @@ final class EarlyRenewals {
                 && state.ledger().host(host).streak() == 0) {
             return new RenewalReply(
                     Outcome.REFUSED,
-                    "the certificate of " + host
-                            + " is new, and authorities issue only a few for the same name in a week; it can be renewed from "
-                            + shown(earliest.get()) + " on");
+                    "the certificate for " + host
+                            + " was issued recently, and CAs limit how many they issue per name each week; it can be"
+                            + " renewed after " + shown(earliest.get()));
         }
         state.ledger().requested(host, now);
         context.saveLedgerOf(host);
@@ -48,9 +49,9 @@ final class EarlyRenewals {
         return new RenewalReply(
                 Outcome.ACCEPTED,
                 next.isAfter(now)
-                        ? "the certificate of " + host + " is ordered at " + shown(next)
-                                + "; earlier attempts do not let the authority be asked sooner"
-                        : "the certificate of " + host + " is being ordered; that takes up to a minute");
+                        ? "the certificate for " + host + " will be ordered at " + shown(next)
+                                + "; because of earlier attempts, the CA cannot be contacted sooner"
+                        : "the certificate for " + host + " is being ordered, which takes up to a minute");
     }
 
     private static Instant earliest(IssuedCertificate certificate) {

@@ -54,7 +54,7 @@ final class IssuedCertificate {
             // Computed once because it is needed often.
             this.fingerprint = JdkCrypto.sha256(chain.get(0).getEncoded());
         } catch (CertificateEncodingException e) {
-            throw new IllegalStateException("a certificate that was read cannot be written", e);
+            throw new IllegalStateException("cannot encode a parsed certificate", e);
         }
         this.shortName =
                 Base64.getUrlEncoder().withoutPadding().encodeToString(Arrays.copyOf(fingerprint, SHORT_BYTES));
@@ -85,10 +85,10 @@ final class IssuedCertificate {
             throw new GeneralSecurityException("it is not for " + host);
         }
         if (!PrivateKeys.belongTogether(key, leaf.getPublicKey())) {
-            throw new GeneralSecurityException("the key does not belong to it");
+            throw new GeneralSecurityException("the private key does not match it");
         }
         if (!leaf.getNotAfter().after(leaf.getNotBefore())) {
-            throw new GeneralSecurityException("it expires before it begins");
+            throw new GeneralSecurityException("its expiry date is before its start date");
         }
         return new IssuedCertificate(host, chain, key);
     }

@@ -83,8 +83,7 @@ final class OrderFailure extends Exception {
             return isOf(refused, INTERNAL_ERROR) ? failure.forAllHosts() : failure;
         }
         if (fault instanceof AcmeNetworkException || fault instanceof IOException) {
-            return local("the authority cannot be reached: " + IoErrorText.text(fault))
-                    .forAllHosts();
+            return local("the CA cannot be reached: " + IoErrorText.text(fault)).forAllHosts();
         }
         OrderFailure failure = local("the authority: " + IoErrorText.text(fault));
         boolean unavailable = fault instanceof AcmeException
@@ -150,7 +149,7 @@ final class OrderFailure extends Exception {
     /** A problem document (RFC 7807) with the details for each host (RFC 8555, 6.7.1). */
     static String text(Problem problem) {
         String type = problem.getType().toString();
-        StringBuilder text = new StringBuilder("the authority says ")
+        StringBuilder text = new StringBuilder("the CA says ")
                 .append(type.substring(type.lastIndexOf(':') + 1))
                 .append(problem.getDetail().map(detail -> ": " + detail).orElse(""));
         for (Problem part : problem.getSubProblems()) {

@@ -127,9 +127,9 @@ final class PreflightCheck {
         return resolved.stream()
                 .filter(address -> isForeign(address, own))
                 .findFirst()
-                .map(foreign -> host + " has the address " + foreign.getHostAddress()
-                        + " in DNS, which is not one of the load balancers; correct it, or set acme.check to false if a"
-                        + " proxy of yours has that address");
+                .map(foreign -> host + " resolves to " + foreign.getHostAddress()
+                        + ", which is not one of the load balancers; correct the DNS record, or set acme.check to"
+                        + " false if that is the address of your proxy");
     }
 
     /**
@@ -145,7 +145,7 @@ final class PreflightCheck {
             case OURS, UNKNOWN -> Optional.empty();
             case OTHER ->
                 Optional.of("another server answers at http://" + host + ": " + result.detail()
-                        + "; set acme.check to false if the authority reaches this cluster all the same");
+                        + "; set acme.check to false if the CA can still reach this cluster");
             // With address translation, the own public address often cannot be reached from within.
             case NOBODY ->
                 own.containsAll(resolved)

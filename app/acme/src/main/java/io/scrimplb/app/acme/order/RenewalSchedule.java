@@ -22,7 +22,7 @@ final class RenewalSchedule {
             @JsonProperty("renew-until") Instant end) {
         Window {
             if (end.isBefore(start)) {
-                throw new IllegalArgumentException("a window that ends before it starts");
+                throw new IllegalArgumentException("the renewal window ends before it starts");
             }
         }
 

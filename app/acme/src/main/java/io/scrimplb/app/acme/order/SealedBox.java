@@ -49,7 +49,7 @@ final class SealedBox {
         } catch (IllegalArgumentException e) {
             throw new GeneralSecurityException("it is not base64");
         }
-        throw new GeneralSecurityException("it is no public key of the curve P-256");
+        throw new GeneralSecurityException("it is not a P-256 public key");
     }
 
     /** @param context says what the text is, such as the host of a certificate; {@link #open} needs the same one */

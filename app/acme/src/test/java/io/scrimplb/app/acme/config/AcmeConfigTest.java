@@ -85,7 +85,7 @@ class AcmeConfigTest {
     void refusesAMissingAgreementOrEmailAddress() {
         assertThat(problem("\"email\": \"me@example.com\"")).contains("agree-to-terms");
         assertThat(problem("\"email\": \"me@example.com\", \"agree-to-terms\": false"))
-                .contains("agree to them");
+                .contains("read and accept the CA's terms");
         assertThat(problem("\"agree-to-terms\": true")).contains("email");
         assertThat(problem("\"email\": \"nobody\", \"agree-to-terms\": true")).contains("not a valid e-mail address");
     }
@@ -142,7 +142,7 @@ class AcmeConfigTest {
     @Test
     void anHttpChallengeNeedsAPortWithPlainHttp() throws Exception {
         String http = "\"email\": \"me@example.com\", \"agree-to-terms\": true, \"challenge\": \"http-01\"";
-        String needed = "no port may answer plain HTTP";
+        String needed = "no plain HTTP port is available";
         assertThat(problem(http, "\"https-redirect-port\": \"off\"")).contains("challenge: is http-01", needed);
         assertThat(tls(http, "\"plain-ports\": [80]").on()).isTrue();
         assertThat(tls(http, "").on()).isTrue();

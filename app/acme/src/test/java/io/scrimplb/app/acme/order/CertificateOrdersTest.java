@@ -60,7 +60,7 @@ class CertificateOrdersTest {
             now = now.plus(AcmeOrder.LONGEST).plusSeconds(1);
             tick(orders);
 
-            assertThat(state.ledger().host(HOST).reason()).contains("did not end within");
+            assertThat(state.ledger().host(HOST).reason()).contains("did not finish within");
             await().until(() -> orderThreads.stream().noneMatch(Thread::isAlive));
             now = state.ledger().nextAttempt(HOST, now);
             tick(orders);

@@ -45,7 +45,7 @@ class DnsHookTest {
 
         assertThatThrownBy(() -> hook.present("x", "y"))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("did not end within");
+                .hasMessageContaining("did not finish within");
     }
 
     @Test

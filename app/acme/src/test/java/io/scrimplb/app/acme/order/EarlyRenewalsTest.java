@@ -88,7 +88,7 @@ class EarlyRenewalsTest {
         now = now.plus(EarlyRenewals.LEAST_AGE).minusSeconds(1);
         RenewalReply early = renewals.request(HOST);
         assertThat(early.outcome()).isEqualTo(Outcome.REFUSED);
-        assertThat(early.message()).contains("from 2026-01-03T00:00:01Z on");
+        assertThat(early.message()).contains("after 2026-01-03T00:00:01Z");
         assertThat(isDue(certificate)).isFalse();
 
         now = now.plusSeconds(2);
@@ -113,7 +113,7 @@ class EarlyRenewalsTest {
         now = now.plus(Duration.ofMinutes(2));
         assertThat(renewals.request(HOST).message())
                 .as("the fifth failure in an hour")
-                .contains("is ordered at 2026-01-01T01:00:01Z");
+                .contains("will be ordered at 2026-01-01T01:00:01Z");
     }
 
     @Test
@@ -122,7 +122,7 @@ class EarlyRenewalsTest {
         state.ledger().failed(HOST, OrderFailure.authority("rateLimited").notBefore(named), now, 0);
         for (int i = 0; i < 3; i++) {
             now = now.plus(Duration.ofMinutes(2));
-            assertThat(renewals.request(HOST).message()).contains("is ordered at 2026-01-02T00:00:01Z");
+            assertThat(renewals.request(HOST).message()).contains("will be ordered at 2026-01-02T00:00:01Z");
         }
         assertThat(state.ledger().nextAttempt(HOST, now)).isEqualTo(named);
     }

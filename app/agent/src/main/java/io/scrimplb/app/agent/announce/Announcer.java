@@ -333,13 +333,13 @@ public final class Announcer implements Feature, MembershipEvents {
      * next. If there are no other endpoints, the load balancers still send requests to them for the time of a restart.
      */
     public void drain(Duration limit) {
-        log.info("leaving; waits for requests in flight to its applications, at most {} s", limit.toSeconds());
+        log.info("shutting down; waiting up to {} s for requests in flight to finish", limit.toSeconds());
         goodbye();
         conditions.leave();
         try {
             DrainStatus left = drains.awaitLeave(limit, tunnelled);
             if (!left.inFlight().isEmpty()) {
-                log.warn("leaving while requests or sessions are in flight: {}", new TreeMap<>(left.inFlight()));
+                log.warn("shutting down with requests or sessions still in flight: {}", new TreeMap<>(left.inFlight()));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

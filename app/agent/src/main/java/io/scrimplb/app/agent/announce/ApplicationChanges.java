@@ -194,7 +194,7 @@ public final class ApplicationChanges implements MembershipEvents {
                 found.filter(file -> file.endpoints(name).isEmpty()).orElse(null);
         if (invalid != null && !atSocket) {
             throw new RefusedException(
-                    invalid.path() + " has a mistake; correct it on its machine with: scrimp edit " + name);
+                    invalid.path() + " contains an error; correct it on its machine with: scrimp edit " + name);
         }
         if (invalid != null && invalid.text().isEmpty()) {
             throw new RefusedException(invalid.path() + " is empty or cannot be read; correct or delete it yourself");
@@ -209,7 +209,7 @@ public final class ApplicationChanges implements MembershipEvents {
         if (origin instanceof ValueOrigin.InFile) {
             return "it is defined in " + origin + "; change it there, and run: scrimp reload";
         }
-        return "it is defined by " + origin + "; change that, and start Scrimp LB again";
+        return "it is defined by " + origin + "; change that, and restart Scrimp LB";
     }
 
     /**
@@ -262,7 +262,7 @@ public final class ApplicationChanges implements MembershipEvents {
     private static ApplicationFile valid(ApplicationFile file, String name) throws RefusedException {
         if (file.endpoints(name).isEmpty()) {
             throw new RefusedException(
-                    file.path() + " has a mistake; delete the file, or correct it with: scrimp edit " + name);
+                    file.path() + " contains an error; delete the file, or correct it with: scrimp edit " + name);
         }
         return file;
     }
@@ -293,7 +293,7 @@ public final class ApplicationChanges implements MembershipEvents {
     /** Checks whether {@link #apply} may make a change, and tells what that would do. */
     public synchronized Effects effectsOf(Change change) throws RefusedException {
         if (change.setsTarget() && deploys.deploying().contains(change.name())) {
-            throw new RefusedException("a deploy of " + change.name() + " is running; wait until it has ended");
+            throw new RefusedException("a deploy of " + change.name() + " is running; wait until it has finished");
         }
         for (LocalTarget target : change.newLocalTargets()) {
             Optional<String> fault = fault(target);
@@ -378,10 +378,10 @@ public final class ApplicationChanges implements MembershipEvents {
                 ? directory.dir()
                 : ((LocalTarget.UnixSocket) target).path();
         if (target instanceof LocalTarget.Directory && !(Files.isDirectory(path) && Files.isExecutable(path))) {
-            return Optional.of(path + " is no directory that the running process can open; "
+            return Optional.of(path + " is not a directory that the running process can open; "
                     + (HiddenHomes.contain(path)
                             ? "this service cannot see home directories, so move it elsewhere, such as to /srv"
-                            : "create it, or let its user read it"));
+                            : "create it, or make it readable for the user that runs the process"));
         }
         return exposure(path);
     }
@@ -390,7 +390,7 @@ public final class ApplicationChanges implements MembershipEvents {
     public Optional<String> exposure(Path path) {
         return state.filter(own -> AllowedDirs.of(List.of(own)).contains(path)
                         || AllowedDirs.of(List.of(path)).contains(own))
-                .map(own -> path + " would publish the state directory " + own + "; name another place");
+                .map(own -> path + " would expose the state directory " + own + "; choose another directory");
     }
 
     private Placement withNotes(Placement served, String name, List<String> further) {
@@ -456,8 +456,8 @@ public final class ApplicationChanges implements MembershipEvents {
                         ? "the load balancer does not serve it: "
                                 + announcer.problems(application.name()).stream()
                                         .findFirst()
-                                        .orElse("scrimp status may say why")
-                        : "no load balancer answers; scrimp doctor looks for the reason");
+                                        .orElse("check 'scrimp status' for the reason")
+                        : "no load balancer is responding; run 'scrimp doctor' to find the cause");
     }
 
     /** A load balancer asks itself. A backend asks one after the other. */
@@ -480,7 +480,7 @@ public final class ApplicationChanges implements MembershipEvents {
             return answers.poll(untilNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new RefusedException("this process is about to stop");
+            throw new RefusedException("this process is shutting down");
         }
     }
 
@@ -521,12 +521,12 @@ public final class ApplicationChanges implements MembershipEvents {
         Optional<ValueOrigin> origin = announcer.origin(name).filter(place -> !files.defines(name, place));
         if (origin.isPresent()) {
             return new Effects(
-                    List.of(name + " is still served, as " + origin.get() + " defines it"), List.of(), false);
+                    List.of(name + " is still served, using the definition in " + origin.get()), List.of(), false);
         }
         Optional<String> other = otherDefinition(name, file);
         if (other.isPresent()) {
-            String warning = name + " is still served afterwards, as " + other.get()
-                    + " defines it, and may lose the protection that it has in " + file.path();
+            String warning = name + " is still served afterwards, using the definition in " + other.get()
+                    + ", and may lose the protection configured in " + file.path();
             return new Effects(List.of(warning), List.of(), true);
         }
         // An application can be removed also while no load balancer answers.
@@ -538,8 +538,8 @@ public final class ApplicationChanges implements MembershipEvents {
             Effects effects = effects(ask(Inquiry.Question.REMOVING, definition));
             if (!isServed(definition)) {
                 // The person may have followed the advice for letting it in, but too early.
-                String warning = name + " is defined by " + file.path()
-                        + " but is not served as defined there, and that definition would be deleted";
+                String warning = name + " has a definition in " + file.path()
+                        + " that is not currently in effect, and that definition would be deleted";
                 return new Effects(List.of(warning), List.of(), true).and(effects);
             }
             return effects.takesAway().isEmpty() ? unknown.and(effects) : effects;
@@ -586,8 +586,9 @@ public final class ApplicationChanges implements MembershipEvents {
         if (announcer.origin(name).isPresent()) {
             return List.of();
         }
-        List<String> unanswered = List.of(
-                "no load balancer answers; if the application was protected, its paths stay closed until you repeat this command");
+        List<String> unanswered =
+                List.of("no load balancer is responding; if the application was protected, its paths stay closed"
+                        + " until you repeat this command");
         try {
             return canAskAbout(name)
                     ? ask(

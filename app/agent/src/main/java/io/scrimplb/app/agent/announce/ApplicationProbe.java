@@ -129,12 +129,12 @@ final class ApplicationProbe implements AutoCloseable {
         }
         if (reported.add(place(application))) {
             log.warn(
-                    "application {} does not answer at {} ({}): {}",
+                    "application {} does not respond at {} ({}): {}",
                     application.name(),
                     tried.stream().map(AddressText::of).collect(Collectors.joining(" or ")),
-                    application.protocol().usesTcp() ? "the port " + reason : "no program has this UDP port",
+                    application.protocol().usesTcp() ? "the port " + reason : "nothing listens on this UDP port",
                     tried.size() == 1 && !tried.get(0).getAddress().isLoopbackAddress()
-                            ? "start it, let it listen on that address, or set advertise-address"
+                            ? "start it, make it listen on that address, or set advertise-address"
                             : "start it, or correct its port");
         }
         places.merge(application, tried.get(0), (last, usual) -> tried.contains(last) ? last : usual);

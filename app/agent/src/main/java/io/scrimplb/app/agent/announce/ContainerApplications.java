@@ -30,7 +30,8 @@ final class ContainerApplications implements ApplicationSource {
 
     @Override
     public void start(Consumer<Contents> consumer) {
-        log.info("watches containers; note that the socket of Docker or Podman is equivalent to root on this machine");
+        log.info("watching containers; note that access to the Docker or Podman socket is equivalent to root on"
+                + " this machine");
         watcher.start((applications, problems) -> {
             current = applications;
             consumer.accept(new Contents(applications, problems));

@@ -66,7 +66,7 @@ record ContainerService(ContainerWatcher watcher, String application) implements
                 // Requests wait, and the event may come later.
                 .whenComplete((done, failure) -> watcher.refresh(ids))
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
-                        new IOException("the engine does not " + verb + " its container ("
+                        new IOException("the container engine failed to " + verb + " its container ("
                                 + IoErrorText.text(Objects.requireNonNullElse(failure.getCause(), failure)) + ")")));
     }
 }

@@ -107,16 +107,16 @@ public final class DeployResources {
     /** A new target is published as one of {@code scrimp add} is, so the same rules hold. */
     private Optional<Reply> refusal(Caller caller, String target) {
         if (ApplicationTarget.isOnDisk(target) && !caller.isAtSocket()) {
-            return Optional.of(
-                    Reply.text(
-                            403,
-                            "a directory or socket can be named only on the machine itself; run scrimp deploy there, as the user of the process or with sudo"));
+            return Optional.of(Reply.text(
+                    403,
+                    "a directory or socket can be specified only on the machine itself; run scrimp"
+                            + " deploy there, as the user that runs the process or with sudo"));
         }
         if (!caller.ownsProcess()) {
-            return Optional.of(
-                    Reply.text(
-                            403,
-                            "only the user of this process and root may name a new target; run the command on its machine as one of them, or send the admin-token"));
+            return Optional.of(Reply.text(
+                    403,
+                    "only root and the user that runs this process may set a new target; run the"
+                            + " command on its machine as one of those users, or send the admin-token"));
         }
         return ApplicationTarget.path(target).flatMap(changes::exposure).map(why -> Reply.text(409, why));
     }
@@ -124,10 +124,10 @@ public final class DeployResources {
     private static DeployRequest read(JsonNode body) throws BadValueException {
         if (!body.isObject() || !body.properties().stream().allMatch(field -> FIELDS.contains(field.getKey()))) {
             throw new BadValueException(
-                    "the body must be an object with some of " + String.join(", ", new TreeSet<>(FIELDS)));
+                    "the body must be an object with only these fields: " + String.join(", ", new TreeSet<>(FIELDS)));
         }
         if (!body.has("to") && (body.has("version") || body.has("canary"))) {
-            throw new BadValueException("version and canary need to");
+            throw new BadValueException("'version' and 'canary' require 'to'");
         }
         return new DeployRequest(
                 Optional.ofNullable(body.get("to")).map(to -> ApplicationTarget.parse(to.asText())),
@@ -153,7 +153,8 @@ public final class DeployResources {
                 .findFirst();
         Optional<String> id = request.parameter("id");
         if (signal.isEmpty() || id.isEmpty()) {
-            return Reply.text(400, "name the deploy with id; signal is alive, succeeded, failed or aborted");
+            return Reply.text(
+                    400, "'id' must identify the deploy, and 'signal' must be alive, succeeded, failed or aborted");
         }
         return answer(deploys.renew(request.variable("name"), id.get(), signal.get()), DeployResources::ok);
     }
@@ -190,17 +191,17 @@ public final class DeployResources {
                 return Reply.text(refused.isUnknown() ? 404 : 409, String.valueOf(refused.getMessage()));
             }
             if (e.getCause() instanceof RejectedExecutionException) {
-                return Reply.text(503, "this process is about to stop; try again");
+                return Reply.text(503, "this process is shutting down; try again");
             }
             throw new IOException(e);
         } catch (TimeoutException e) {
             return Reply.text(
                     504,
-                    "it has not ended after " + WAIT_SECONDS
-                            + " s and goes on; stop nothing before scrimp status shows the result");
+                    "the operation is still running after " + WAIT_SECONDS
+                            + " s; do not stop any version until 'scrimp status' shows the result");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return Reply.text(503, "this process is about to stop; try again");
+            return Reply.text(503, "this process is shutting down; try again");
         }
     }
 }

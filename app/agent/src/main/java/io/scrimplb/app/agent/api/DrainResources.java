@@ -68,15 +68,15 @@ public final class DrainResources {
         Map<String, List<String>> parameters = request.query();
         List<String> names = parameters.getOrDefault("app", List.of());
         if (names.size() > 1 || !Set.of("app").containsAll(parameters.keySet())) {
-            return Reply.text(400, "the only parameter is app, with one name");
+            return Reply.text(400, "the only allowed parameter is app, which takes one application name");
         }
         Optional<String> name = names.stream().findFirst();
         if (name.isPresent() && !backend.applications().contains(name.get())) {
             Set<String> known = new TreeSet<>(backend.applications());
             return Reply.text(
                     404,
-                    "this backend has no application of that name; "
-                            + (known.isEmpty() ? "it has none at all" : "it has " + String.join(", ", known)));
+                    "this backend has no application with that name; "
+                            + (known.isEmpty() ? "it has no applications" : "it has " + String.join(", ", known)));
         }
         return reply(request.path().equals(DRAIN) ? backend.drain(name) : backend.undrain(name));
     }

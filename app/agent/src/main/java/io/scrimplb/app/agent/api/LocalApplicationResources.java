@@ -31,11 +31,13 @@ public final class LocalApplicationResources {
     public static final String PATH = "/api/v1/local-applications";
 
     private static final Logger log = LoggerFactory.getLogger(LocalApplicationResources.class);
-    private static final Reply UNKNOWN = Reply.text(404, "this process has no application of that name");
+    private static final Reply UNKNOWN = Reply.text(404, "this process has no application with that name");
 
     private static final Reply FORBIDDEN = Reply.text(
             403,
-            "only the user of this process and root may change its applications; run the command on its machine as one of them, log in with the link of 'scrimp console', or send the admin-token");
+            "only root and the user that runs this process may change its applications; run the command on"
+                    + " its machine as one of those users, log in with the link from 'scrimp console', or send the"
+                    + " admin-token");
 
     /**
      * An application in the list.
@@ -171,10 +173,11 @@ public final class LocalApplicationResources {
         if (change.namesPathOrUnit() && !request.caller().isAtSocket()) {
             return Reply.text(
                     403,
-                    "a directory, socket or unit can be set only on the machine itself; run scrimp add or scrimp edit there, as the user of the process or with sudo");
+                    "a directory, socket or unit can be set only on the machine itself; run scrimp add or"
+                            + " scrimp edit there, as the user that runs the process or with sudo");
         }
         if (revision.filter(seen -> !seen.equals(change.before().revision())).isPresent()) {
-            return Reply.text(412, "somebody has changed " + change.before().path() + " in the meantime");
+            return Reply.text(412, change.before().path() + " was changed by someone else in the meantime");
         }
         Effects effects = changes.effectsOf(change);
         if (Confirmation.isDryRun(request)) {
@@ -186,7 +189,7 @@ public final class LocalApplicationResources {
         }
         Placement served = changes.apply(change);
         String path = change.after().path().toString();
-        log.info("{} has saved the application {} in {}", request.caller().name(), change.name(), path);
+        log.info("{} saved the application {} in {}", request.caller().name(), change.name(), path);
         return Reply.json(
                 200,
                 new Added(change.replaces(), Confirmation.Report.of(effects), served.urls(), served.notes(), path));
@@ -226,7 +229,7 @@ public final class LocalApplicationResources {
                 return unsaved.get();
             }
             List<String> notes = changes.remove(name, removal);
-            String done = removal.letsIn() ? "let in the endpoints that were left out of" : "removed";
+            String done = removal.letsIn() ? "admitted the excluded endpoints of" : "removed";
             log.info("{} has {} the application {}", request.caller().name(), done, name);
             String message = removal.letsIn() ? "let in" : "removed";
             return Reply.jsonLine(200, new Removed(message, removal.letsIn(), Confirmation.Report.of(effects), notes));

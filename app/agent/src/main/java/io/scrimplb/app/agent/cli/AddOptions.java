@@ -51,18 +51,15 @@ final class AddOptions {
         this.context = context;
         users = repeatable(spec, "--password", "USER", "Requires a login, and asks for this user's password");
         networks = repeatable(
-                spec,
-                "--allow",
-                "NETWORK",
-                "Lets only these addresses or networks in, such as 192.0.2.0/24 or private");
+                spec, "--allow", "NETWORK", "Allows only these addresses or networks, such as 192.0.2.0/24 or private");
         headers = repeatable(spec, "--header", "'NAME: VALUE'", "Sets a header in all responses");
         stripPrefix = CommandSpecs.flag(spec, "Removes the application's path from each request", "--strip-prefix");
         redirect = CommandSpecs.option(
                 spec,
                 "URL",
-                "Redirects all requests, with their path and query unless URL has a path. Needs no TARGET",
+                "Redirects all requests to URL, keeping path and query unless URL has a path. Needs no" + " TARGET",
                 "--redirect");
-        spa = CommandSpecs.flag(spec, "Answers with /index.html where the directory has no file", "--spa");
+        spa = CommandSpecs.flag(spec, "Serves /index.html if no file matches the path", "--spa");
         php = CommandSpecs.flag(spec, "Runs the directory's scripts with php-fpm", "--php");
     }
 

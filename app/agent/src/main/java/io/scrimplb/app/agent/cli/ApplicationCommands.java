@@ -43,21 +43,21 @@ public record ApplicationCommands(CommandContext context) {
     private static final int CONFLICT = 409;
     private static final int OUTDATED = 412;
     private static final int INVALID = 422;
-    private static final String YES = "Does not ask about what the change takes away";
+    private static final String YES = "Skips the confirmation prompt";
 
     public CommandSpec add() {
         CommandSpec spec = CommandSpecs.create(
                 "add",
-                "Adds an application of this machine, or changes one.",
+                "Adds or changes an application on this machine.",
                 "",
                 "Examples:  scrimp add blog=3000,blog.example.com",
                 "           scrimp add blog --password anna",
                 "           scrimp add wiki=8082,example.com/wiki --strip-prefix",
                 "           scrimp add www=www.example.com --redirect https://example.com",
                 "",
-                "The application gets a file in apps.d. For an existing name, only what you give",
-                "is changed. Exit code 0 means that the application is served, and 1 that nothing",
-                "has changed. It asks first if a domain, a path or a protection would be lost.");
+                "The application is saved as a file in apps.d. If it already exists, only the",
+                "given settings change. Removing a domain, a path or access protection requires",
+                "confirmation. Exits with 0 if it is being served, or 1 if nothing was changed.");
         AddOptions options = new AddOptions(spec, context);
         BooleanSupplier yes = CommandSpecs.flag(spec, YES, "-y", "--yes");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
@@ -66,18 +66,18 @@ public record ApplicationCommands(CommandContext context) {
             ApplicationFlag flag = parse(written.getValue());
             String name = ApplicationVersion.nameIn(flag.name());
             AdminClient process = search(flags).one().orElseThrow();
-            String refused = name + " is not added: ";
+            String refused = name + " was not added: ";
             Optional<Definition> present = definition(process, name, refused);
             if (present.isEmpty() && flag.target().isEmpty() && !options.redirects()) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
-                        "this machine has no application " + name + "; for a new one, write " + name
-                                + "=PORT,DOMAIN. 'scrimp list' shows where the others are defined");
+                        "this machine has no application " + name + "; to create it, specify " + name
+                                + "=PORT,DOMAIN. 'scrimp list' shows where existing applications are defined");
             }
             ObjectNode settings =
                     options.settings(flag, present.flatMap(Definition::keys).orElse(MissingNode.getInstance()));
             var request = new AddRequest(flag.text(), Optional.of(settings), present.map(Definition::revision));
-            refused = present.isEmpty() ? refused : name + " is not changed: ";
+            refused = present.isEmpty() ? refused : name + " was not changed: ";
             AdminClient.Reply reply = change(
                     process,
                     new Change("POST", LocalApplicationResources.PATH, body(request), refused),
@@ -98,13 +98,13 @@ public record ApplicationCommands(CommandContext context) {
                 "Example:  scrimp edit blog",
                 "",
                 "It uses $VISUAL or $EDITOR, and checks your changes before it saves them. Exit",
-                "code 3 means that they have a mistake; the application then stays as it was.");
+                "code 3 means that they are invalid, and that the application was not changed.");
         BooleanSupplier yes = CommandSpecs.flag(spec, YES, "-y", "--yes");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec named = argument(spec, "NAME", "The application");
         return CommandSpecs.runs(spec, () -> {
             String name = QuotedText.line(named.getValue());
-            String refused = name + " is not changed: ";
+            String refused = name + " was not changed: ";
             ProcessSearch search = search(flags);
             for (AdminClient process : search.all()) {
                 Optional<Definition> definition = definition(process, name, refused);
@@ -139,10 +139,10 @@ public record ApplicationCommands(CommandContext context) {
                 }
                 context.err().println(reply.text());
                 if (!context.interactive().getAsBoolean() || !context.confirms("Edit it again?")) {
-                    throw new CommandFailure(ExitCode.CONFIGURATION, refused + "it stays as it was");
+                    throw new CommandFailure(ExitCode.CONFIGURATION, refused + "the application is unchanged");
                 }
             } catch (CommandFailure failure) {
-                context.err().println("Your version is kept in " + draft.path());
+                context.err().println("Your edits were saved in " + draft.path());
                 throw failure;
             }
         }
@@ -198,7 +198,7 @@ public record ApplicationCommands(CommandContext context) {
         }
         losses.addAll(preview.effects().takesAway());
         if (!context.interactive().getAsBoolean()) {
-            throw new CommandFailure(change.refused() + String.join("; ", losses) + "; add --yes if you want that");
+            throw new CommandFailure(change.refused() + String.join("; ", losses) + "; add --yes to confirm");
         }
         losses.forEach(context.err()::println);
         if (!context.confirms("Go on?")) {
@@ -226,10 +226,10 @@ public record ApplicationCommands(CommandContext context) {
                 "",
                 "Example:  scrimp remove wiki",
                 "",
-                "Running requests finish. Its paths then belong to the application at /. If that",
-                "lacks a password or another protection that this one has, it asks first.",
-                "The paths of a protected application that has disappeared in any other way stay",
-                "closed until you run this command on a load balancer or a backend of its owner.");
+                "Requests in flight finish, and the application at / takes over the paths. You",
+                "are asked to confirm if it lacks the removed one's password or other protection.",
+                "If a protected application disappears in any other way, its paths stay closed",
+                "until you run this command on a load balancer or on one of its owner's backends.");
         BooleanSupplier yes = CommandSpecs.flag(spec, YES, "-y", "--yes");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec named = argument(spec, "NAME", "The application");
@@ -238,7 +238,7 @@ public record ApplicationCommands(CommandContext context) {
             String target = path(name);
             List<Removed> removed = new ArrayList<>();
             List<String> elsewhere = new ArrayList<>();
-            String refused = name + " is not removed: ";
+            String refused = name + " was not removed: ";
             ProcessSearch search = search(flags);
             for (AdminClient process : search.all()) {
                 AdminClient.Reply reply =
@@ -256,8 +256,7 @@ public record ApplicationCommands(CommandContext context) {
                 throw DefinitionCommands.notHere(search, name);
             }
             boolean letIn = removed.stream().allMatch(Removed::letIn);
-            context.out()
-                    .println(letIn ? "let in the endpoints of " + name + " that were left out" : "removed " + name);
+            context.out().println(letIn ? "admitted the excluded endpoints of " + name : "removed " + name);
             for (Removed answer : removed) {
                 printNotes(answer.effects().takesAway());
                 printNotes(answer.notes());
@@ -272,12 +271,12 @@ public record ApplicationCommands(CommandContext context) {
     public CommandSpec reload() {
         CommandSpec spec = CommandSpecs.create(
                 "reload",
-                "Makes the processes of this machine read their configuration again.",
+                "Reloads the configuration of the processes on this machine.",
                 "",
                 "Example:  scrimp reload",
                 "",
-                "It names the changes that need a restart. Exit code 3 means that a file has a",
-                "mistake; the process then goes on with what it had.");
+                "Changes that require a restart are listed. Exit code 3 means that a file is",
+                "invalid, in which case the process keeps its current configuration.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         return CommandSpecs.runs(spec, () -> {
             List<AdminClient> processes = search(flags).all();
@@ -317,7 +316,7 @@ public record ApplicationCommands(CommandContext context) {
     static ProcessSearch search(CommandContext context, ConfigFlags flags) throws ConfigException {
         ProcessSearch search = ProcessSearch.of(context.locate(flags));
         if (search.all().isEmpty()) {
-            throw new CommandFailure("no load balancer or backend answers at " + search.places()
+            throw new CommandFailure("no load balancer or backend responds at " + search.places()
                     + "; start one with 'scrimp lb', or " + ProcessSearch.ADVICE);
         }
         return search;
@@ -327,7 +326,7 @@ public record ApplicationCommands(CommandContext context) {
         try {
             return process.send(method, target, body, ANSWER);
         } catch (IOException e) {
-            throw new CommandFailure(process.address() + " does not answer (" + IoErrorText.text(e)
+            throw new CommandFailure(process.address() + " does not respond (" + IoErrorText.text(e)
                     + "); scrimp status shows whether anything has changed");
         }
     }

@@ -64,7 +64,7 @@ public record DefinitionCommands(CommandContext context) {
                 "",
                 "Example:  scrimp show blog",
                 "",
-                "Only a load balancer knows the settings that are in force. Secrets are masked.");
+                "Only a load balancer knows the settings that are in effect. Secrets are masked.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<Optional<String>> named = CommandSpecs.argument(spec, "NAME", true, "The application");
         return CommandSpecs.runs(spec, () -> {
@@ -82,7 +82,7 @@ public record DefinitionCommands(CommandContext context) {
                     .find(EffectiveConfigResources.PATH + "/" + ProcessApi.encoded(name))
                     .ifPresentOrElse(
                             this::printValues,
-                            () -> print("Run this on a load balancer to see the settings in force."));
+                            () -> print("Run this on a load balancer to see the settings in effect."));
             return ExitCode.OK;
         });
     }
@@ -139,7 +139,7 @@ public record DefinitionCommands(CommandContext context) {
 
     private static String places(Definition definition) {
         return definition.definedIn().isEmpty()
-                ? "no place at the moment"
+                ? "no active source"
                 : definition.definedIn().stream().map(Place::place).collect(Collectors.joining(", "));
     }
 
@@ -152,7 +152,7 @@ public record DefinitionCommands(CommandContext context) {
         }
         String advice = switch (definition.definedIn().get(0).kind()) {
             case LOCAL -> "change it there, and run: scrimp reload";
-            case DOCUMENT -> "change it in the console, or by the API";
+            case DOCUMENT -> "change it in the console, or through the API";
             case MACHINE -> "run this command there";
             case LEASE -> "change it with the program that renews the lease";
         };
@@ -162,6 +162,6 @@ public record DefinitionCommands(CommandContext context) {
     private static CommandFailure unknown(String name, Map<String, Definition> all) {
         String hint = all.containsKey(name) ? "" : Suggestion.hint(name, all.keySet());
         return new CommandFailure("this machine has no application " + QuotedText.line(name) + hint
-                + "; 'scrimp list' shows all that it knows");
+                + "; 'scrimp list' shows all known applications");
     }
 }

@@ -42,13 +42,15 @@ public record DeployCommand(CommandContext context) {
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "deploy",
-                "Restarts an application, or moves it to a new port, without losing a request.\nRun it on the machine of the application."
-                        + " With a command, requests wait while the command restarts the application. With --to, they go to the new target as soon as that is healthy.",
+                "Restarts an application, or moves it to a new port, without losing a request.\nRun it on"
+                        + " the application's machine. With a command, requests wait while the command restarts the"
+                        + " application. With --to, they go to the new target as soon as that is healthy.",
                 "",
                 "Example:  scrimp deploy blog -- systemctl restart blog",
                 "          scrimp deploy blog --to 3001 && systemctl stop blog@3000",
-                "Exit code 0: it serves, and an old target may be stopped. 1: it is not healthy,",
-                "and an old target stays. A command that fails passes its own code on.");
+                "Exit code 0 means that the application is serving and you can stop the old",
+                "target. 1 means that it is unhealthy and the old target stays in use. If the",
+                "restart command fails, its exit code is returned.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<Optional<String>> application = CommandSpecs.argument(spec, "APP", true, "Name of the application");
         PositionalParamSpec command = PositionalParamSpec.builder()
@@ -56,7 +58,7 @@ public record DeployCommand(CommandContext context) {
                 .arity("0..*")
                 .paramLabel("COMMAND")
                 .type(String[].class)
-                .description("After --: the command that restarts it")
+                .description("Command that restarts the application, given after --")
                 .build();
         spec.addPositional(command);
         // Each of these options becomes the field of the request that has the same name.
@@ -67,25 +69,25 @@ public record DeployCommand(CommandContext context) {
                 "TARGET",
                 "Where the new version listens: a port, HOST:PORT, unix:PATH or a directory",
                 ApplicationTarget::parse));
-        options.add(option(spec, "--version", "VERSION", "With --to: the version there", ScalarTypes.VERSION));
+        options.add(option(spec, "--version", "VERSION", "With --to: version of the new target", ScalarTypes.VERSION));
         options.add(option(
                 spec,
                 "--canary",
                 "PERCENT",
-                "With --to: gives it only this share of the clients",
+                "With --to: sends only this share of the clients to the new target",
                 ScalarTypes.PERCENT));
         options.add(option(
                 spec,
                 "--timeout",
                 "DURATION",
-                "Time for the command, and again for becoming healthy. Default: " + DeployRequest.TIMEOUT.toSeconds()
-                        + "s",
+                "Timeout for the command, and separately for the application to become healthy. Default: "
+                        + DeployRequest.TIMEOUT.toSeconds() + "s",
                 DeployResources.LIMIT));
         options.add(option(
                 spec,
                 "--drain-timeout",
                 "DURATION",
-                "Time for the requests in flight. Default: " + DeployRequest.DRAIN_TIMEOUT.toSeconds() + "s",
+                "How long to wait for requests in flight. Default: " + DeployRequest.DRAIN_TIMEOUT.toSeconds() + "s",
                 DeployResources.LIMIT));
         OptionSpec streams = OptionSpec.builder("--wait-for-streams")
                 .description("With --to: waits for WebSockets too")
@@ -140,12 +142,12 @@ public record DeployCommand(CommandContext context) {
             Reply reply = process.requireOk(process.send("POST", resource, body.toString(), ANSWER));
             int code = new DeploySession(context, process, resource, reply.json()).follow(program);
             if (code == ExitCode.OK && body.has("to") && !body.has("canary")) {
-                context.hint(
-                        "This target replaces the one in the application's definition, also after a restart, until you edit that.");
+                context.hint("This target overrides the one in the application's definition, even after a"
+                        + " restart, until you edit the definition.");
             }
             return code;
         } catch (IOException e) {
-            throw new CommandFailure(process.address() + " does not answer (" + IoErrorText.text(e) + ")");
+            throw new CommandFailure(process.address() + " does not respond (" + IoErrorText.text(e) + ")");
         }
     }
 
@@ -154,7 +156,7 @@ public record DeployCommand(CommandContext context) {
         ProcessSearch search = ProcessSearch.of(loaded);
         if (search.all().isEmpty()) {
             throw new CommandFailure(
-                    "no load balancer or backend answers at " + search.places() + "; " + ProcessSearch.ADVICE);
+                    "no load balancer or backend responds at " + search.places() + "; " + ProcessSearch.ADVICE);
         }
         Set<String> known = new TreeSet<>();
         List<AdminClient> owners = new ArrayList<>();
@@ -170,11 +172,11 @@ public record DeployCommand(CommandContext context) {
         if (owners.isEmpty()) {
             throw new CommandFailure("this machine has no application " + QuotedText.printable(name)
                     + (known.isEmpty() ? "" : ", only " + String.join(", ", known))
-                    + "; run this on the machine of the application");
+                    + "; run this on the application's machine");
         }
         if (owners.size() > 1) {
             throw new CommandFailure(
-                    "several processes on this machine have " + name + "; name one with -c FILE or --admin-address");
+                    "several processes on this machine have " + name + "; select one with -c FILE or --admin-address");
         }
         return owners.get(0);
     }

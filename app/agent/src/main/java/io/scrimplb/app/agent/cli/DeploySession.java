@@ -126,7 +126,7 @@ final class DeploySession {
                 return;
             } catch (IOException e) {
                 if (System.nanoTime() - start > SILENCE.toNanos()) {
-                    throw lost(process.address() + " does not answer (" + IoErrorText.text(e) + ")");
+                    throw lost(process.address() + " does not respond (" + IoErrorText.text(e) + ")");
                 }
                 TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
             }
@@ -134,8 +134,8 @@ final class DeploySession {
     }
 
     private static CommandFailure lost(String why) {
-        return new CommandFailure("the result of the deploy is not known: " + why
-                + "; stop nothing before scrimp status shows what serves");
+        return new CommandFailure("the result of the deploy is unknown: " + why
+                + "; do not stop any version until 'scrimp status' shows which one is serving");
     }
 
     /** Without this, the deploy ends when its lease does. */
@@ -144,10 +144,10 @@ final class DeploySession {
             try {
                 process.post(renewal + "aborted");
                 context.err()
-                        .println(
-                                "\nscrimp: interrupted; the requests are released as soon as the application answers, and a switch that has begun is finished");
+                        .println("\nscrimp: interrupted; held requests will be released as soon as the"
+                                + " application responds, and a switch in progress will be completed");
             } catch (IOException e) {
-                context.err().println("\nscrimp: interrupted; the deploy ends by itself in a moment");
+                context.err().println("\nscrimp: interrupted; the deploy will end automatically in a moment");
             }
             context.err().flush();
         }

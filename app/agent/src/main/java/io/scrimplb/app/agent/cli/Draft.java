@@ -34,7 +34,7 @@ final class Draft {
                 .start();
         if (editor.onExit().join().exitValue() != 0) {
             discard();
-            throw new CommandFailure("the editor has failed, so nothing was changed; name another one in $EDITOR");
+            throw new CommandFailure("the editor failed, so nothing was changed; set $EDITOR to use another editor");
         }
         return Files.readString(path);
     }

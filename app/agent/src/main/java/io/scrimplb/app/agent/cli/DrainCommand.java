@@ -41,36 +41,37 @@ public record DrainCommand(CommandContext context) {
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "drain",
-                "Takes applications out of service, so that no request is lost when they stop.\nThe load balancers send"
-                        + " no new requests to the applications of this machine. At a load balancer, --backend names"
-                        + " another machine. To restart an application, use scrimp deploy.",
+                "Takes applications out of service, so that no request is lost when they stop.\nThe load"
+                        + " balancers send no new requests to the applications of this machine. On a load balancer,"
+                        + " use --backend to drain another machine. To restart an application, use scrimp deploy.",
                 "",
                 "Example:  scrimp drain blog --wait",
                 "          scrimp drain blog --undo",
-                "          scrimp drain --backend web-1 --dry-run   (at a load balancer)",
+                "          scrimp drain --backend web-1 --dry-run   (on a load balancer)",
                 "          scrimp drain --backend web-1 --wait",
                 "",
-                "Exit code 0 means done: with --wait, no request is in flight. 1 means that",
-                "the time is up (timeouts.drain of backend-config, 30s by default), or that the",
-                "backend or a load balancer does not answer, also one that has dropped out of the",
-                "cluster. WebSockets and other streams count only with --wait-for-streams.");
+                "Exit code 0 means success; with --wait, no request is in flight any more.",
+                "1 means that the wait timed out (backend-config.timeouts.drain, 30s by default),",
+                "or that the backend or a load balancer did not respond, including one that has",
+                "dropped out of the cluster. WebSockets and other streams are waited for only",
+                "with --wait-for-streams.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<Optional<String>> backend = CommandSpecs.option(
                 spec,
                 "NAME",
-                "Backend to drain, as scrimp status shows it. Asks the load balancer of this machine. It"
-                        + " stays drained until --undo, also if it restarts",
+                "Backend to drain, as shown by scrimp status. Requires a load balancer on this machine."
+                        + " The backend stays drained until --undo, even if it restarts",
                 "--backend");
-        Supplier<Optional<String>> application =
-                CommandSpecs.argument(spec, "APP", false, "Only this application. Default: all of the machine");
+        Supplier<Optional<String>> application = CommandSpecs.argument(
+                spec, "APP", false, "Application to drain. Default: all applications on the machine");
         BooleanSupplier wait = CommandSpecs.flag(spec, "Waits until no request is in flight", "--wait");
         BooleanSupplier streams = CommandSpecs.flag(
-                spec, "As --wait, and also until no WebSocket or other stream is open", "--wait-for-streams");
+                spec, "Like --wait, but also waits for WebSockets and other streams to close", "--wait-for-streams");
         BooleanSupplier undo = CommandSpecs.flag(
-                spec, "Puts the applications back into service. So does a restart of the backend", "--undo");
+                spec, "Puts the applications back into service. Restarting the backend has the same effect", "--undo");
         BooleanSupplier dryRun = CommandSpecs.flag(
                 spec,
-                "With --backend: changes nothing, and says which applications would have no endpoint left",
+                "With --backend: changes nothing, and shows which applications would have no endpoint left",
                 "--dry-run");
         return CommandSpecs.runs(spec, () -> {
             boolean withStreams = streams.getAsBoolean();
@@ -95,8 +96,8 @@ public record DrainCommand(CommandContext context) {
                     context.out().println((undoing ? "in service again: " : "draining: ") + what);
                 }
                 if (!undoing) {
-                    context.hint(
-                            "Unless another machine serves it, clients get 503 until --undo. 'scrimp deploy APP -- COMMAND' restarts without that.");
+                    context.hint("Unless another machine serves it, clients get 503 until --undo. To restart"
+                            + " without downtime, use 'scrimp deploy APP -- COMMAND'.");
                 }
                 return ExitCode.OK;
             }
@@ -174,7 +175,7 @@ public record DrainCommand(CommandContext context) {
                     members.isEmpty()
                             ? "no machine offers " + QuotedText.printable(name)
                                     + "; scrimp status lists the applications"
-                            : name + " runs on " + String.join(", ", members) + "; name one with --backend");
+                            : name + " runs on " + String.join(", ", members) + "; select one with --backend");
         }
         return members.iterator().next();
     }
@@ -206,8 +207,7 @@ public record DrainCommand(CommandContext context) {
             if (passed.compareTo(limit) >= 0 || (!answered && passed.compareTo(ANSWER) >= 0)) {
                 throw new CommandFailure(
                         answered && !left.isEmpty()
-                                ? "the time is up, and requests or connections are still in flight: "
-                                        + String.join(", ", left)
+                                ? "timed out with requests or connections still in flight: " + String.join(", ", left)
                                 : unanswered(status));
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
@@ -219,8 +219,9 @@ public record DrainCommand(CommandContext context) {
     static String unreachable(List<String> names) {
         return "cannot confirm the drain, because requests may still come from outside the cluster: "
                 + String.join(", ", names)
-                + "; try again later, or if a load balancer is gone for good, run at another one:"
-                + " sudo curl --unix-socket /var/lib/scrimplb/admin-lb/socket -X DELETE localhost/api/v1/load-balancers/NAME";
+                + "; try again later, or if a load balancer has been removed permanently, run this on another one:"
+                + " sudo curl --unix-socket /var/lib/scrimplb/admin-lb/socket -X DELETE"
+                + " localhost/api/v1/load-balancers/NAME";
     }
 
     private static String unanswered(Progress status) {
@@ -229,8 +230,8 @@ public record DrainCommand(CommandContext context) {
         }
         List<String> names = status.unanswered();
         return names.isEmpty()
-                ? "the backend sees no load balancer, so requests may still be in flight"
-                : "no answer from " + String.join(", ", names) + ", so requests may still be in flight";
+                ? "the backend is not connected to any load balancer, so requests may still be in flight"
+                : "no response from " + String.join(", ", names) + ", so requests may still be in flight";
     }
 
     @FunctionalInterface
@@ -242,14 +243,14 @@ public record DrainCommand(CommandContext context) {
         try {
             return ProcessApi.bind(backend.requireOk(question.ask()).json(), Progress.class);
         } catch (JsonProcessingException e) {
-            throw new CommandFailure(backend.address() + " is no backend of this version");
+            throw new CommandFailure(backend.address() + " is not a backend, or runs a different version");
         } catch (IOException e) {
             throw noBackend(backend.address() + " (" + IoErrorText.text(e) + ")");
         }
     }
 
     private static CommandFailure noBackend(String places) {
-        return new CommandFailure("no backend answers at " + places + "; " + ProcessSearch.ADVICE
-                + ". At a load balancer, name the backend with --backend");
+        return new CommandFailure("no backend responds at " + places + "; " + ProcessSearch.ADVICE
+                + ". On a load balancer, specify the backend with --backend");
     }
 }

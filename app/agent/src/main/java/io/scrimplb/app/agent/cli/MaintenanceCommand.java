@@ -18,24 +18,27 @@ public record MaintenanceCommand(CommandContext context) {
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "maintenance",
-                "Shows a maintenance page in place of an application, or ends that.",
+                "Turns an application's maintenance page on or off.",
                 "",
                 "Examples:  scrimp maintenance blog on --message 'We are back at 18:00.'",
                 "           scrimp maintenance blog off",
                 "",
-                "Clients get 503 until you turn it off, also after a restart. Run it on a load",
+                "Clients get 503 until you turn it off, even after a restart. Run it on a load",
                 "balancer.");
-        Supplier<Optional<String>> message = CommandSpecs.option(spec, "TEXT", "What clients read", "--message");
+        Supplier<Optional<String>> message = CommandSpecs.option(spec, "TEXT", "Message shown to clients", "--message");
         Supplier<Optional<String>> allowed = CommandSpecs.option(
-                spec, "NETWORKS", "Addresses or networks that still reach the application, with commas", "--allow");
+                spec,
+                "NETWORKS",
+                "Comma-separated addresses or networks that can still reach the application",
+                "--allow");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<Optional<String>> named = CommandSpecs.argument(spec, "NAME", true, "The application");
         Supplier<Optional<String>> state =
-                CommandSpecs.argument(spec, "on|off", true, "Begins or ends the maintenance");
+                CommandSpecs.argument(spec, "on|off", true, "Turns maintenance mode on or off");
         return CommandSpecs.runs(spec, () -> {
             String name = named.get().orElseThrow();
             if (!List.of("on", "off").contains(state.get().orElseThrow())) {
-                throw new CommandFailure(ExitCode.USAGE, "write on or off after the name of the application");
+                throw new CommandFailure(ExitCode.USAGE, "specify on or off after the application name");
             }
             boolean on = state.get().orElseThrow().equals("on");
             ProcessApi balancer = context.loadBalancer(flags);

@@ -87,9 +87,9 @@ final class OperatorDrain {
         }
         this.host = hosts.containsValue(name) ? name : hosts.getOrDefault(name, "");
         if (host.isEmpty()) {
-            throw new CommandFailure("no backend is called " + name + "; "
+            throw new CommandFailure("there is no backend named " + name + "; "
                     + (hosts.isEmpty()
-                            ? "there is none at all"
+                            ? "the cluster has no backends"
                             : "there are " + String.join(", ", new TreeSet<>(hosts.values()))));
         }
         boolean alone = present.stream().allMatch(other -> other.equals(name) || !host.equals(hosts.get(other)));
@@ -105,16 +105,20 @@ final class OperatorDrain {
     void apply(boolean undo) {
         if (undo && application.isPresent() && isDrainedAsAWhole(target)) {
             throw new CommandFailure(
-                    target + " is drained with all its applications; use --undo without an application");
+                    "all applications of " + target + " are drained together; use --undo without an application name");
         }
         if (undo && !target.equals(host) && isDrainedAsAWhole(host)) {
-            throw new CommandFailure(host + " is drained with all its backends; use --undo with --backend " + host);
+            throw new CommandFailure(
+                    "all backends of " + host + " are drained together; use --undo with --backend " + host);
         }
         Decision saved = ProcessApi.bind(
                 application.isPresent() ? applyTo(application.get(), undo) : applyToAll(undo), Decision.class);
         List<String> effects = saved.effects();
         if (query.equals(DRY_RUN)) {
-            out.println(effects.isEmpty() ? "this would change nothing" : "nothing is changed yet; this would happen:");
+            out.println(
+                    effects.isEmpty()
+                            ? "this would change nothing"
+                            : "nothing was changed; without --dry-run, this would happen:");
         } else {
             out.println((undo ? "in service again: " : "draining: ") + what() + " (" + saved.message() + ")");
         }
@@ -173,7 +177,7 @@ final class OperatorDrain {
         ObjectNode endpoints = patch.putObject("endpoints");
         endpoints(applications()).forEach(endpoint -> endpoints.set(endpoint.address(), state(undo)));
         if (endpoints.isEmpty()) {
-            throw new CommandFailure(target + " has no endpoint of an application " + name);
+            throw new CommandFailure(target + " has no endpoint for the application " + name);
         }
         return loadBalancer.patch(CONFIG + "applications/" + ProcessApi.encoded(name) + query, patch);
     }
@@ -227,9 +231,9 @@ final class OperatorDrain {
                 }
                 throw new CommandFailure(
                         known
-                                ? "the time is up, and requests or connections are still in flight to " + what() + ": "
+                                ? "timed out with requests or connections still in flight to " + what() + ": "
                                         + inFlight
-                                : "no answer from " + String.join(", ", answer.unanswered())
+                                : "no response from " + String.join(", ", answer.unanswered())
                                         + ", so requests may still be in flight to " + what());
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);

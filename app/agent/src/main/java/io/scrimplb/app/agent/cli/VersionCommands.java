@@ -33,10 +33,10 @@ public record VersionCommands(CommandContext context) {
     public CommandSpec promote() {
         return deciding(
                 RolloutAction.PROMOTE,
-                "Default: the canary, or else the only one that waits",
+                "Version to promote. Default: the canary, or else the only waiting version",
                 CommandSpecs.create(
                         "promote",
-                        "Gives all requests to the new version of an application.",
+                        "Sends all requests to the new version of an application.",
                         "",
                         "Example:  scrimp promote blog",
                         "          scrimp promote blog 1.5.0 --dry-run"));
@@ -45,21 +45,22 @@ public record VersionCommands(CommandContext context) {
     public CommandSpec rollback() {
         return deciding(
                 RolloutAction.ROLL_BACK,
-                "Default: the canary, or else the newest one that serves",
+                "Version to roll back. Default: the canary, or else the newest serving version",
                 CommandSpecs.create(
                         "rollback",
-                        "Takes the new version out, so that the one before it serves.",
+                        "Sends requests back to the previous version of an application.",
                         "",
                         "Example:  scrimp rollback blog",
                         "",
-                        "The version before it has to run still."));
+                        "The previous version must still be running."));
     }
 
     private CommandSpec deciding(RolloutAction action, String byDefault, CommandSpec spec) {
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<Optional<String>> application = CommandSpecs.argument(spec, "APP", true, "Name of the application");
         Supplier<Optional<String>> version = CommandSpecs.argument(spec, "VERSION", false, byDefault);
-        BooleanSupplier dryRun = CommandSpecs.flag(spec, "Only says what would change", "--dry-run");
+        BooleanSupplier dryRun =
+                CommandSpecs.flag(spec, "Shows what would change, without changing anything", "--dry-run");
         return CommandSpecs.runs(spec, () -> {
             LoadedConfig loaded = context.locate(flags);
             String name = application.get().orElseThrow();
@@ -108,8 +109,8 @@ public record VersionCommands(CommandContext context) {
                 .forEach(one -> states.put(
                         one.path("version").asText(), one.path("state").asText()));
         if (states.size() < 2) {
-            throw new CommandFailure("only one version of " + name + " runs; start another one and run 'scrimp deploy "
-                    + name + " --to PORT'");
+            throw new CommandFailure("only one version of " + name
+                    + " is running; start another one and run 'scrimp deploy " + name + " --to PORT'");
         }
         List<String> canary = in(states, RolloutPlan.Role.CANARY);
         List<String> serving = in(states, RolloutPlan.Role.SERVING, RolloutPlan.Role.SPARE);
@@ -128,7 +129,7 @@ public record VersionCommands(CommandContext context) {
         if (meant.size() != 1) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "name the version after " + name + ": "
+                    "specify the version after " + name + ": "
                             + states.entrySet().stream()
                                     .map(one -> ApplicationVersion.of(one.getKey()) + " (" + one.getValue() + ")")
                                     .collect(Collectors.joining(", ")));

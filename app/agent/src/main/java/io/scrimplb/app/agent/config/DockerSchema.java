@@ -32,18 +32,20 @@ public final class DockerSchema implements ConfigSection {
     private static final ScalarType<SocketAddress> ADDRESS =
             new ScalarType<>("unix:PATH or tcp://HOST:PORT", DockerSchema::parseSocket);
     private static final Key<Boolean> ENABLED = Key.of(
-                    "enabled", ScalarTypes.BOOLEAN, "Whether the process follows the engine.")
+                    "enabled", ScalarTypes.BOOLEAN, "Whether to watch the container engine for containers.")
             .defaultsTo("true");
     private static final Key<List<Labels>> LABELS = Key.of(
             "labels",
             new ListType<>("scrimp, traefik, virtual-host", ScalarTypes.choice("kind of labels", Labels.class)),
-            "Labels of other programs to read too: traefik, and virtual-host for the variables of nginx-proxy.");
+            "Label formats of other proxies to read as well: traefik, or virtual-host for the environment"
+                    + " variables of nginx-proxy.");
     private static final ObjectType TYPE = ObjectType.withShorthand(
             ENABLED,
             Key.of(
                     "socket",
                     ADDRESS,
-                    "Where the engine listens. Default: DOCKER_HOST, else the usual sockets of Docker and Podman."),
+                    "Address of the container engine. Default: DOCKER_HOST, otherwise the usual sockets of"
+                            + " Docker and Podman."),
             LABELS,
             Key.of(
                             "trust-images",
@@ -61,8 +63,10 @@ public final class DockerSchema implements ConfigSection {
                 DockerConfig.NAME,
                 TYPE,
                 (place == Place.BACKEND
-                                ? "Makes a backend announce the containers of Docker or Podman by their labels. Load balancers ignore this key."
-                                : "Serves the containers of Docker or Podman by their labels. Access to the engine's socket is equivalent to root.")
+                                ? "Makes a backend announce Docker or Podman containers according to their"
+                                        + " labels. Load balancers ignore this key."
+                                : "Serves Docker or Podman containers according to their labels. Access to"
+                                        + " the engine's socket is equivalent to root.")
                         + " Off by default. See [Containers](../how-to/docker.md).");
     }
 

@@ -179,7 +179,7 @@ record ContainerLabels(
             throw missing(
                     container,
                     "domains",
-                    "is required; without it the container would get the requests of all unknown hosts");
+                    "is required; without it the container would receive the requests for all unknown hosts");
         }
         if (!portKnown) {
             throw missing(

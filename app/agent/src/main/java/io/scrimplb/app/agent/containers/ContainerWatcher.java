@@ -263,7 +263,9 @@ public final class ContainerWatcher implements AutoCloseable {
                             listing = false;
                             if (failure != null || !list.isArray()) {
                                 during.completeExceptionally(
-                                        failure != null ? failure : new IOException("it has no list of containers"));
+                                        failure != null
+                                                ? failure
+                                                : new IOException("it did not return a list of containers"));
                             } else if (!during.isDone()) {
                                 compare(list);
                                 update();

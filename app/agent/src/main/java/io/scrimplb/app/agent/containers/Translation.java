@@ -15,6 +15,6 @@ record Translation(Map<String, Map<String, String>> applications, List<String> r
     static final Translation NONE = new Translation(Map.of(), List.of());
 
     static String refusal(String label, String value) {
-        return QuotedText.printable(label) + "=" + QuotedText.line(value) + " cannot be honoured";
+        return QuotedText.printable(label) + "=" + QuotedText.line(value) + " is not supported";
     }
 }

@@ -86,7 +86,7 @@ final class DeployProgress {
     void warnOfUnreachable(FleetUsage usage) {
         if (!usage.unreachable().isEmpty()) {
             warn(String.join(", ", usage.unreachable())
-                    + " has dropped out of the cluster; if it still runs, its requests may fail");
+                    + " has dropped out of the cluster; if it is still running, its requests may fail");
         }
     }
 
@@ -119,8 +119,8 @@ final class DeployProgress {
     /** Why the answers are not complete. */
     static String silence(FleetUsage usage) {
         return usage.unanswered().isEmpty()
-                ? "this machine sees no load balancer"
-                : "no answer from " + String.join(", ", usage.unanswered());
+                ? "this machine is not connected to any load balancer"
+                : "no response from " + String.join(", ", usage.unanswered());
     }
 
     static String count(int number, String one, String several) {

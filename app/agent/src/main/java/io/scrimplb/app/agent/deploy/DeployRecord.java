@@ -86,7 +86,7 @@ record DeployRecord(
             rollout.put("canary", percent + "%").put("gate", false).remove("automatic");
             return application.withOptions(options.withSettings(ascii(json.text(settings))));
         } catch (JsonProcessingException e) {
-            throw new IllegalStateException("the settings were written by this process", e);
+            throw new IllegalStateException("cannot parse settings that this process wrote", e);
         }
     }
 

@@ -72,14 +72,15 @@ final class DeployRecords {
             next.ifPresentOrElse(kept -> records.put(name, kept), () -> records.remove(name));
             if (defined != null && next.isEmpty()) {
                 log.info(
-                        "the definition of {} has changed, so it serves from {} and its deploys are forgotten",
+                        "the definition of {} has changed, so it is now served from {} and earlier deploys"
+                                + " no longer apply",
                         name,
                         Release.label(defined));
             } else if (defined != null
                     && !present.contains(name)
                     && !record.current().target().equals(Release.AS_DEFINED)) {
                 log.info(
-                        "{} was deployed to {}, which counts in place of {}",
+                        "{} was deployed to {}, which overrides {}",
                         name,
                         record.current().target(),
                         Release.label(defined));

@@ -149,14 +149,14 @@ public final class Deploys implements Feature, MembershipEvents {
     private List<ApplicationDefinition> definitionForDeploy(String application) throws DeployRefused {
         List<ApplicationDefinition> defined = host.defined().get(application);
         if (running().anyMatch(deploy -> deploy.progress().application().equals(application))) {
-            throw DeployRefused.because("another deploy of " + application + " is running; wait until it has ended");
+            throw DeployRefused.because("another deploy of " + application + " is running; wait until it has finished");
         }
         if (defined == null) {
-            throw DeployRefused.unknown("this machine has no application of that name");
+            throw DeployRefused.unknown("this machine has no application with that name");
         }
         if (!defined.get(0).application().protocol().usesTcp()) {
             throw DeployRefused.because(application
-                    + " has the protocol udp, and datagrams cannot be held; restart it, or edit its definition");
+                    + " uses UDP, and datagrams cannot be held during a deploy; restart it, or edit its definition");
         }
         if (defined.stream()
                 .noneMatch(one -> Overlay.hasAddress(one) || one.application().endpoint() != null)) {
@@ -167,8 +167,8 @@ public final class Deploys implements Feature, MembershipEvents {
         running().forEach(deploy -> others.add(deploy.progress().application()));
         others.remove(application);
         if (others.size() >= ApplicationUsage.MAX_DEPLOYS) {
-            throw DeployRefused.because(
-                    "this machine has " + others.size() + " deploys and canaries already; end one first");
+            throw DeployRefused.because("this machine already has " + others.size()
+                    + " deploys and canaries in progress; finish one first");
         }
         return defined;
     }
@@ -176,9 +176,11 @@ public final class Deploys implements Feature, MembershipEvents {
     private Deploy switchTo(List<ApplicationDefinition> defined, DeployRequest request, long now) throws DeployRefused {
         String name = defined.get(0).name();
         if (host.isInContainers(name) || Overlay.sleepOf(defined).isPresent()) {
-            throw DeployRefused.because(
-                    name + (host.isInContainers(name) ? " follows its containers" : " sleeps with its unit")
-                            + ", so it cannot move to another target; use scrimp deploy " + name + " -- COMMAND");
+            throw DeployRefused.because(name
+                    + (host.isInContainers(name)
+                            ? " is served by containers"
+                            : " is stopped and started through its systemd unit")
+                    + ", so it cannot move to another target; use scrimp deploy " + name + " -- COMMAND");
         }
         DeployRecord record = records.of(defined);
         String named = request.target().orElseThrow();
@@ -194,7 +196,7 @@ public final class Deploys implements Feature, MembershipEvents {
                         .map(ApplicationTarget::of)
                         .anyMatch(named::equals)) {
             throw DeployRefused.because(
-                    name + " serves from " + named + " already; start the canary at another target");
+                    name + " is already served from " + named + "; start the canary on another target");
         }
         Release wanted = new Release(
                 target, request.version().orElse(canary.orElse(record.current()).version()));
@@ -245,8 +247,7 @@ public final class Deploys implements Feature, MembershipEvents {
         return worker.submit(() -> {
             Deploy deploy = deploys.get(application);
             if (deploy == null || !deploy.progress().status().id().equals(id)) {
-                throw DeployRefused.unknown(
-                        "this process does not know that deploy; it has restarted, or another deploy has begun");
+                throw DeployRefused.unknown("unknown deploy; this process has restarted, or another deploy has begun");
             }
             long now = nanoTime.getAsLong();
             deploy.progress().renew(now);

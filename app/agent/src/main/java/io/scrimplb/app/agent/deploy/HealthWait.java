@@ -60,7 +60,7 @@ final class HealthWait {
         Optional<Application> open =
                 all.stream().filter(one -> !passed.contains(one)).findFirst();
         if (open.isPresent() && (nextNanos == null || nowNanos - nextNanos >= 0)) {
-            reason = nextNanos == null ? "it has not answered yet" : reason;
+            reason = nextNanos == null ? "it has not responded yet" : reason;
             running = new Check(open.get(), host.check(open.get(), strict));
         }
         return open.isEmpty() && !all.isEmpty();

@@ -95,7 +95,8 @@ final class RestartDeploy implements Deploy {
             interrupted = true;
             if (phase == Phase.DRAINING) {
                 progress.end(
-                        State.FAILED, "the deploy was interrupted before its command; " + name + " serves as before");
+                        State.FAILED,
+                        "the deploy was interrupted before its command ran; " + name + " is still being served");
                 return;
             }
             commandEnded(false, nowNanos);
@@ -117,7 +118,8 @@ final class RestartDeploy implements Deploy {
             if (progress.hasTaken(ANSWER, nowNanos) && progress.hasTaken(request.drainTimeout(), nowNanos)) {
                 progress.end(
                         State.FAILED,
-                        DeployProgress.silence(usage) + ", so the command was not run; " + name + " serves as before");
+                        DeployProgress.silence(usage) + ", so the command was not run; " + name
+                                + " is still being served");
             }
         } else if (requests > 0 && !progress.hasTaken(request.drainTimeout(), nowNanos)) {
             progress.waitsFor(DeployProgress.requests(requests) + " in flight");
@@ -125,11 +127,11 @@ final class RestartDeploy implements Deploy {
             progress.warnOfUnreachable(usage);
             if (requests > 0) {
                 progress.warn(DeployProgress.requests(requests) + " still in flight after "
-                        + request.drainTimeout().toSeconds() + " s, which the restart may cut");
+                        + request.drainTimeout().toSeconds() + " s, which the restart may interrupt");
             }
             int streams = usage.streams(any -> true);
             if (streams > 0) {
-                progress.say(DeployProgress.streams(streams) + " open, which the restart will end");
+                progress.say(DeployProgress.streams(streams) + " open, which the restart will close");
             }
             phase = Phase.RUNNING;
             progress.next(State.HOLDING, nowNanos);
@@ -141,7 +143,7 @@ final class RestartDeploy implements Deploy {
             progress.end(
                     State.FAILED,
                     "the command took more than " + request.timeout().toSeconds() + " s, so the requests to " + name
-                            + " were released before its end; do slow work before the deploy, or raise --timeout");
+                            + " were released before it finished; do slow work before the deploy, or raise --timeout");
         }
     }
 
@@ -160,7 +162,7 @@ final class RestartDeploy implements Deploy {
             progress.end(
                     State.FAILED,
                     name + " is not healthy after " + healthLimit.toSeconds() + " s (" + health.reason()
-                            + "), and its requests are no longer held; look at its log, or set its health");
+                            + "), and its requests are no longer held; check its log, or configure its health check");
         } else {
             progress.waitsFor(health.reason() + "; "
                     + DeployProgress.requests(host.usage(name).waiting()) + " held");
@@ -176,7 +178,7 @@ final class RestartDeploy implements Deploy {
         if (known || progress.hasTaken(ANSWER, nowNanos)) {
             progress.end(
                     interrupted ? State.FAILED : State.DONE,
-                    (interrupted ? "the deploy was interrupted; " : "") + name + " is healthy and serves again");
+                    (interrupted ? "the deploy was interrupted; " : "") + name + " is healthy and serving again");
         }
     }
 }

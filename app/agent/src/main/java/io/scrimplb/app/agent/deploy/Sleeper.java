@@ -194,7 +194,7 @@ final class Sleeper {
             startedNanos = null;
             enter(State.WARMING, nowNanos);
         } else if (!running && state == State.WARMING && startedNanos != null) {
-            failToStart("it ended right after its start; look at its log", nowNanos);
+            failToStart("it exited right after starting; check its log", nowNanos);
         } else if (!running && state != State.ASLEEP) {
             log.info("{} is not running; the next request starts it", names());
             enter(State.ASLEEP, nowNanos);
@@ -208,7 +208,7 @@ final class Sleeper {
         } else if (state == State.STARTING && operation.isDone()) {
             enter(State.WARMING, nowNanos);
         } else if (state == State.STARTING && isStartOverdue(nowNanos)) {
-            failToStart("its start takes more than " + START_LIMIT.toSeconds() + " s", nowNanos);
+            failToStart("it took more than " + START_LIMIT.toSeconds() + " s to start", nowNanos);
         } else if (failure.isPresent()) {
             stopFailure = failure;
             retryNanos = nowNanos + RETRY.after(++failures).toNanos();
@@ -229,7 +229,7 @@ final class Sleeper {
                 && hasAddresses();
         if (passed || (started == null && hasAddresses() && nowNanos - sinceNanos >= WARM_LIMIT.toNanos())) {
             if (started != null) {
-                log.info("{} is awake after {} ms", names(), TimeUnit.NANOSECONDS.toMillis(nowNanos - started));
+                log.info("{} woke up in {} ms", names(), TimeUnit.NANOSECONDS.toMillis(nowNanos - started));
             }
             failures = startFailure.isPresent() ? 0 : failures;
             startFailure = Optional.empty();

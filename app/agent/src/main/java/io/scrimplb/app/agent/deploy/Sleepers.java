@@ -79,7 +79,7 @@ final class Sleepers {
             var unused = sleeper.service().start().whenComplete((started, failure) -> {
                 if (failure != null) {
                     log.warn(
-                            "{} no longer sleeps, but could not be started: {}",
+                            "{} is no longer configured to sleep, but could not be started: {}",
                             sleeper.applications(),
                             failure.getMessage());
                 }

@@ -161,11 +161,12 @@ final class SwitchDeploy implements Deploy {
         } else if (progress.hasTaken(ANSWER, nowNanos)) {
             fail(
                     usage.isComplete()
-                            ? Release.label(fresh) + " is healthy here, but not for " + String.join(", ", failing)
-                                    + ": open it in the firewall, or look at scrimp status there"
+                            ? Release.label(fresh) + " is healthy locally, but not as seen from "
+                                    + String.join(", ", failing)
+                                    + "; open its port in the firewall, or check 'scrimp status' there"
                             : DeployProgress.silence(usage));
         } else {
-            progress.waitsFor("the load balancers try it");
+            progress.waitsFor("the load balancers are checking it");
         }
     }
 
@@ -179,7 +180,7 @@ final class SwitchDeploy implements Deploy {
                     Optional.of(before.current().version()).filter(unused -> isCanary),
                     usage);
             if (!version.equals(wanted.version())) {
-                progress.say("its version is called " + version
+                progress.say("its version is named " + version
                         + request.version()
                                 .map(named -> ", because " + named + " was used before")
                                 .orElse(""));
@@ -209,9 +210,8 @@ final class SwitchDeploy implements Deploy {
         } else if (switched && saved.isDone() && (!waits || progress.hasTaken(TAKE_OVER, nowNanos))) {
             progress.warnOfUnreachable(usage);
             if (waits) {
-                progress.warn(
-                        "this version waits while other machines serve one that is not compatible; deploy it there too, or run scrimp promote "
-                                + name + " at a load balancer");
+                progress.warn("this version is on hold while other machines serve an incompatible version;"
+                        + " deploy it there too, or run scrimp promote " + name + " on a load balancer");
             }
             if (!leaving.isEmpty()) {
                 progress.say("switched; waiting for the requests in flight to " + Release.label(leaving));
@@ -224,10 +224,10 @@ final class SwitchDeploy implements Deploy {
                     !saved.isDone()
                             ? "the disk does not respond"
                             : usage.isComplete()
-                                    ? "the load balancers have not taken the new endpoint: look at scrimp status"
+                                    ? "the load balancers have not accepted the new endpoint; check 'scrimp status'"
                                     : DeployProgress.silence(usage));
         } else {
-            progress.waitsFor("the load balancers switch");
+            progress.waitsFor("the load balancers are switching");
         }
     }
 

@@ -60,8 +60,8 @@ public final class SystemdUnit implements Service {
         } catch (IOException e) {
             if (DENIED.matcher(String.valueOf(e.getMessage())).find()) {
                 throw new IOException(
-                        "the user " + System.getProperty("user.name") + " may not " + verb + " " + unit
-                                + "; allow that with a rule of polkit, as the page \"Scale to zero\" shows",
+                        "the user " + System.getProperty("user.name") + " is not allowed to " + verb + " " + unit
+                                + "; add a polkit rule, as described on the page \"Scale to zero\"",
                         e);
             }
             throw e;

@@ -52,7 +52,7 @@ class ContainerServiceTest {
 
             engine.failing().add("POST /containers/b-new/start");
             assertThatThrownBy(() -> service.start().get())
-                    .hasMessageContaining("the engine does not start its container");
+                    .hasMessageContaining("the container engine failed to start its container");
         }
     }
 }

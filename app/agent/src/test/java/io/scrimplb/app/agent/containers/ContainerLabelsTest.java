@@ -151,16 +151,16 @@ final class ContainerLabelsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            scrimp.address=10.0.0.1:22                        | scrimp.address: cannot be a label
-            scrimp.address.0=unix:/run/docker.sock            | cannot be a label
-            scrimp.files=/etc                                 | scrimp.files: cannot be a label
-            scrimp.files.dir=/etc                             | cannot be a label
+            scrimp.address=10.0.0.1:22                        | scrimp.address: cannot be set by a label
+            scrimp.address.0=unix:/run/docker.sock            | cannot be set by a label
+            scrimp.files=/etc                                 | scrimp.files: cannot be set by a label
+            scrimp.files.dir=/etc                             | cannot be set by a label
             scrimp.error-pages.502=/etc/passwd                | scrimp.error-pages.502:
             scrimp.filters.0.auth.client-ca=/etc/ssl/ca.pem   | client-ca:
             scrimp.protocol=https;scrimp.backend-tls.ca=/x    | not a file name
             scrimp.filters=                                   | scrimp.filters: is empty
             scrimp.filters=[{allow                            | not valid YAML
-            scrimp.filters=[];scrimp.filters.0.allow=::1      | use one of the two ways
+            scrimp.filters=[];scrimp.filters.0.allow=::1      | use only one form
             scrimp.health.interval=soon                       | scrimp.health.interval:
             scrimp.enable=maybe                               | must be true or false
             scrimp.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a=1        | more than 16 parts
@@ -250,7 +250,7 @@ final class ContainerLabelsTest {
                 "traefik.frontend.auth.basic=x"
             })
     void whatCannotBeHonouredKeepsTheContainerOut(String label) {
-        assertRefused(read(RULE, label), label + " cannot be honoured");
+        assertRefused(read(RULE, label), label + " is not supported");
     }
 
     @Test
@@ -328,7 +328,7 @@ final class ContainerLabelsTest {
                 "EXTERNAL_HTTPS_PORT=8443"
             })
     void aVariableThatCannotBeHonouredKeepsTheContainerOut(String variable) {
-        assertRefused(readVariables("VIRTUAL_HOST=a.test", variable), variable + " cannot be honoured");
+        assertRefused(readVariables("VIRTUAL_HOST=a.test", variable), variable + " is not supported");
     }
 
     @Test

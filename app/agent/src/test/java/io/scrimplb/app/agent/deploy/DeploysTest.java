@@ -55,7 +55,7 @@ class DeploysTest {
         host.second.requests.clear();
         DeployStatus held = follow(MOMENT);
         assertThat(held.state()).isEqualTo(State.HOLDING);
-        assertThat(held.lines()).contains("2 WebSockets or streams open, which the restart will end");
+        assertThat(held.lines()).contains("2 WebSockets or streams open, which the restart will close");
 
         host.healthy.clear();
         signal(Signal.SUCCEEDED);
@@ -83,7 +83,7 @@ class DeploysTest {
         host.second.silent = true;
         begin(restart());
 
-        assertFailed(follow(Duration.ofMinutes(1)), "no answer from lb2, so the command was not run");
+        assertFailed(follow(Duration.ofMinutes(1)), "no response from lb2, so the command was not run");
     }
 
     @Test
@@ -162,7 +162,7 @@ class DeploysTest {
         assertThatThrownBy(() -> host.result(host.deploys.begin("blog", to(3001))))
                 .hasMessageContaining("another deploy of blog is running");
         assertThatThrownBy(() -> host.result(host.deploys.renew("blog", "other", Signal.ABORTED)))
-                .hasMessageContaining("does not know that deploy");
+                .hasMessageContaining("unknown deploy");
     }
 
     // ---- With a target
@@ -223,7 +223,7 @@ class DeploysTest {
         follow(MOMENT);
         assertThat(host.serving()).containsExactly("3000");
 
-        assertFailed(follow(Deploy.ANSWER), "healthy here, but not for lb2");
+        assertFailed(follow(Deploy.ANSWER), "healthy locally, but not as seen from lb2");
         assertThat(host.announced()).containsExactly(BLOG.application());
     }
 

@@ -199,7 +199,7 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
                 }
             });
         } catch (RejectedExecutionException closing) {
-            LOG.debug("admin: closed before {} was answered", asked.uri());
+            LOG.debug("admin: the connection was closed before {} was answered", asked.uri());
         }
     }
 

@@ -94,7 +94,7 @@ final class AdminHandler {
         boolean reads =
                 request.method().equals(HttpMethod.GET) || request.method().equals(HttpMethod.HEAD);
         if (reads ? !OriginGuard.admitsRead(request.headers()) : !OriginGuard.admits(request.headers())) {
-            throw new RequestRefusedException(403, "web pages of other sites cannot use the admin address");
+            throw new RequestRefusedException(403, "cross-site requests to the admin address are not allowed");
         }
         Optional<ResourceTable.Match> match = table.find(request.method().name(), path);
         boolean forwarded = published || ForwardingGuard.isForwarded(request.headers());
@@ -115,7 +115,7 @@ final class AdminHandler {
         if (!everybody && !caller.access().allows(page.access(), reads)) {
             throw new RequestRefusedException(
                     403,
-                    "this needs the role " + page.access().role() + ", and the token of " + caller.name()
+                    "this request requires the role " + page.access().role() + ", but the token of " + caller.name()
                             + " has the role " + caller.access().role());
         }
         // The head may be large, so nothing keeps it.
@@ -146,10 +146,12 @@ final class AdminHandler {
         Optional<Path> path = socket.get();
         Reply refusal = Reply.text(
                         401,
-                        "a change needs a token or the Unix socket; "
-                                + path.map(own -> "connect to " + own + " as the user of the process or as root, or ")
+                        "changes require a token or the Unix socket; "
+                                + path.map(own -> "connect to " + own
+                                                + " as the user that runs the process or as root, or ")
                                         .orElse("")
-                                + "send a token of 'scrimp token create' or the admin-token (Authorization: Bearer …)")
+                                + "send a token from 'scrimp token create' or the admin-token"
+                                + " (Authorization: Bearer …)")
                 .with("WWW-Authenticate", Authentication.CHALLENGE);
         return new RequestRefusedException(path.map(own ->
                         refusal.with(AdminSocket.HEADER, URLEncoder.encode(own.toString(), StandardCharsets.UTF_8)))
@@ -160,7 +162,7 @@ final class AdminHandler {
         Caller caller = authentication.identify(request.headers().getAll(HttpHeaderNames.AUTHORIZATION), client);
         if (forwarded && (caller.isAnyLocalUser() || caller.isAtSocket())) {
             throw new RequestRefusedException(
-                    403, "a proxy has forwarded this request, so it needs a token; set admin-token and send it");
+                    403, "requests forwarded by a proxy require a token; set admin-token and send it");
         }
         return caller;
     }

@@ -73,8 +73,8 @@ public final class AdminPorts {
                 }
             } catch (IOException e) {
                 log.warn(
-                        "other processes on this machine cannot know that port {} is an admin address ({}), and may"
-                                + " forward raw TCP to it; set admin-token",
+                        "cannot mark port {} as an admin address ({}), so other processes on this machine"
+                                + " may forward raw TCP to it; set admin-token",
                         port,
                         e.getMessage());
             }
@@ -92,7 +92,7 @@ public final class AdminPorts {
             try {
                 socket.close();
             } catch (IOException e) {
-                log.debug("the mark of the admin port was not closed", e);
+                log.debug("cannot close the marker of the admin port", e);
             }
         }
     }

@@ -33,10 +33,11 @@ public record ApiToken(String name, Access access, Claims claims, Instant expire
     /** @throws IllegalArgumentException if the name is not possible; the message is for the operator */
     public ApiToken {
         if (!NAME.matcher(name).matches()) {
-            throw new IllegalArgumentException("the name must have 1 to 64 letters, digits and . _ @ + -");
+            throw new IllegalArgumentException("the name must consist of 1 to 64 letters, digits and . _ @ + -");
         }
         if (session.isEmpty() && (name.equals(ADMIN) || name.equals(LOCAL))) {
-            throw new IllegalArgumentException("the name " + name + " is for clients without a token of their own");
+            throw new IllegalArgumentException(
+                    "the name " + name + " is reserved for clients without a token of their own");
         }
     }
 

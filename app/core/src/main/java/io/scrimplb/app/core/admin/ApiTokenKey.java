@@ -54,7 +54,8 @@ public final class ApiTokenKey {
         String text = content + "." + mac(content);
         if (text.length() > MAX_CHARS) {
             throw new IllegalArgumentException(
-                    "the token has too many domains, ports and addresses; *.example.com and 8000-8999 are shorter");
+                    "the token has too many domains, ports and addresses; use wildcards and ranges, such"
+                            + " as *.example.com and 8000-8999");
         }
         return text;
     }

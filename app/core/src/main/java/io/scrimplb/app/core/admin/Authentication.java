@@ -63,8 +63,8 @@ final class Authentication {
             return ofToken(shown.get(), client);
         }
         if (withoutToken.equals(Caller.ANYBODY)) {
-            throw unauthorized(
-                    "log in, or send a token of 'scrimp token create' (Authorization: Bearer …); the admin-token counts only at the admin address");
+            throw unauthorized("log in, or send a token from 'scrimp token create' (Authorization: Bearer …); the"
+                    + " admin-token is accepted only at the admin address");
         }
         if (adminToken == null) {
             return withoutToken;
@@ -87,17 +87,20 @@ final class Authentication {
 
     private Caller ofToken(String text, InetAddress client) throws RequestRefusedException {
         if (tokens.keys().isEmpty()) {
-            throw unauthorized("this member has no cluster-secret, so it cannot check tokens of 'scrimp token create'");
+            throw unauthorized(
+                    "this member has no cluster-secret, so it cannot verify tokens from 'scrimp token create'");
         }
         ApiTokens.Signed signed = tokens.verify(text)
                 .orElseThrow(() -> failed(
-                        client, "the token is not valid here; it was made with another cluster-secret, or changed"));
+                        client,
+                        "the token is not valid here; it was created with a different cluster-secret, or"
+                                + " has been modified"));
         ApiToken token = signed.token();
         Instant now = clock.instant();
         if (!now.isBefore(token.expires())) {
             throw failed(
                     client,
-                    "the token of " + token.name() + " expired at " + token.expires() + "; here it is "
+                    "the token of " + token.name() + " expired at " + token.expires() + "; the time on this machine is "
                             + now.truncatedTo(ChronoUnit.SECONDS));
         }
         Access access = tokens.access(signed)
@@ -106,7 +109,7 @@ final class Authentication {
                         token.isOfSession()
                                 ? "the session of " + token.name() + " has ended; log in again"
                                 : "the token of " + token.name()
-                                        + " was revoked, or made with a retired cluster-secret"));
+                                        + " was revoked, or was created with a retired cluster-secret"));
         boolean owner = token.isOfSession() && access == Access.OPERATE;
         return new Caller(token.name(), access, token.claims(), signed.credential(), owner);
     }
@@ -128,7 +131,7 @@ final class Authentication {
     }
 
     private static RequestRefusedException tooMany() {
-        return new RequestRefusedException(Reply.text(429, "too many wrong tokens from this address; wait a minute")
+        return new RequestRefusedException(Reply.text(429, "too many invalid tokens from this address; wait a minute")
                 .with("Retry-After", Long.toString(FailedLoginLimiter.INTERVAL.toSeconds())));
     }
 }

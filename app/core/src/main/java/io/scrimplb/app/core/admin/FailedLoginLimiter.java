@@ -92,11 +92,12 @@ final class FailedLoginLimiter {
             notLogged++;
             return;
         }
-        String others = notLogged == 0 ? "" : "; before it, " + notLogged + " other series like this were not logged";
+        String others = notLogged == 0 ? "" : "; " + notLogged + " similar warnings were suppressed";
         loggedAt = now;
         notLogged = 0;
         logger.execute(() -> LOG.warn(
-                "admin address: {} sent {} wrong or expired tokens and may now try only 10 a minute{}",
+                "admin address: {} sent {} invalid or expired tokens and is now limited to 10 attempts per"
+                        + " minute{}",
                 client.getHostAddress(),
                 BURST,
                 others));

@@ -13,7 +13,7 @@ public final class Reply implements HandlerResult {
     private static final JsonTrees JSON = new JsonTrees();
 
     public static final Reply BUSY =
-            text(503, "too many requests are waiting; ask again later").with("Retry-After", "1");
+            text(503, "too many requests are waiting; try again later").with("Retry-After", "1");
 
     private final int status;
     private final String contentType;

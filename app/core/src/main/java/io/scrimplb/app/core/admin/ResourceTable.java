@@ -58,7 +58,8 @@ final class ResourceTable {
         Set<String> methods =
                 matches(path).map(match -> match.page().method()).collect(Collectors.toCollection(TreeSet::new));
         if (methods.isEmpty()) {
-            return new RequestRefusedException(404, "not found; " + ApiDescription.PATH + " describes what there is");
+            return new RequestRefusedException(
+                    404, "not found; see " + ApiDescription.PATH + " for the available resources");
         }
         if (methods.contains("GET")) {
             methods.add("HEAD");

@@ -129,7 +129,8 @@ final class ConfigChanges {
         ObjectNode json = JsonNodeFactory.instance.objectNode();
         SaveResult saved = store.save(edit);
         if (request.parameter("wait").filter("true"::equals).isPresent() && !rules.awaitInForce()) {
-            return Reply.text(504, "the change is saved, but not in force yet; 'scrimp status' may say why");
+            return Reply.text(
+                    504, "the change was saved, but is not in effect yet; check 'scrimp status' for the reason");
         }
         json.put("message", saved.replication().message());
         RevisionJson.write(saved.revision(), json);

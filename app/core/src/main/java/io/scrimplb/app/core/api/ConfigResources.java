@@ -148,7 +148,7 @@ public final class ConfigResources {
     }
 
     private static String missing(DocumentKey key) {
-        return "there is no document " + key + "; GET " + ALL + " lists all";
+        return "there is no document " + key + "; GET " + ALL + " lists all documents";
     }
 
     private Reply revisions(AdminRequest request, DocumentKey key) {
@@ -204,7 +204,7 @@ public final class ConfigResources {
     private Revision find(DocumentKey key, String id) {
         return known(key, id)
                 .orElseThrow(() -> new NoSuchElementException(key + " has no revision " + id + "; GET " + ALL + "/"
-                        + key + "/revisions lists those that are kept"));
+                        + key + "/revisions lists the available revisions"));
     }
 
     /** The conflicts of a document, each with what it would change. */
@@ -302,7 +302,9 @@ public final class ConfigResources {
     private Reply forget(AdminRequest request) {
         String name = request.variable("name");
         return roster.forget(name)
-                ? Reply.text(200, name + " no longer counts among the load balancers")
-                : Reply.text(404, "no load balancer of this name is away; GET " + ALL + " lists them");
+                ? Reply.text(200, name + " was removed from the list of load balancers")
+                : Reply.text(
+                        404,
+                        "there is no absent load balancer with this name; GET " + ALL + " lists the load balancers");
     }
 }

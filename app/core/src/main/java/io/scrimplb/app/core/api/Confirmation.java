@@ -55,7 +55,7 @@ public final class Confirmation {
                 ? Optional.of(Reply.text(
                         409,
                         String.join("; ", Effects.limited(effects.takesAway(), MAX_NAMED))
-                                + "; nothing was changed: add ?confirm=true if you want that"))
+                                + "; nothing was changed: add ?confirm=true to proceed"))
                 : Optional.empty();
     }
 

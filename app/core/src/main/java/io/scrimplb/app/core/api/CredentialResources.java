@@ -99,10 +99,11 @@ public final class CredentialResources {
                 return failure(e);
             } catch (TimeoutException e) {
                 return Reply.text(
-                        504, "no answer in " + WAIT_SECONDS + " s; look at 'scrimp members' before you try again");
+                        504, "timed out after " + WAIT_SECONDS + " s; check 'scrimp members' before you try again");
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                return Reply.text(504, "this load balancer is about to stop; look at 'scrimp members' at another one");
+                return Reply.text(
+                        504, "this load balancer is shutting down; check 'scrimp members' on another load balancer");
             }
         });
     }
@@ -116,11 +117,11 @@ public final class CredentialResources {
         if (cause instanceof IOException disk) {
             return Reply.text(
                     507,
-                    "the secret stays as it is, because a new one cannot be saved in state-dir: "
+                    "the secret was not changed, because a new one cannot be saved in state-dir: "
                             + IoErrorText.text(disk));
         }
         if (cause instanceof RejectedExecutionException) {
-            return Reply.text(503, "this load balancer is about to stop; ask another one");
+            return Reply.text(503, "this load balancer is shutting down; try another load balancer");
         }
         throw new IOException(failed);
     }
@@ -148,15 +149,15 @@ public final class CredentialResources {
     /** Whoever can invite can get the secret, which would outlast their own token. */
     private CompletableFuture<Reply> invite(Caller caller, JsonNode body) {
         if (!caller.ownsProcess()) {
-            return CompletableFuture.completedFuture(
-                    Reply.text(
-                            403,
-                            "an invitation needs the admin-token, the link of 'scrimp console', or 'scrimp invite' on the machine of a load balancer"));
+            return CompletableFuture.completedFuture(Reply.text(
+                    403,
+                    "creating an invitation requires the admin-token or the link from 'scrimp"
+                            + " console'; alternatively, run 'scrimp invite' on a load balancer"));
         }
         body.fieldNames().forEachRemaining(field -> {
             if (!INVITATION_FIELDS.contains(field) || !body.get(field).isTextual()) {
                 throw new IllegalArgumentException(
-                        QuotedText.quote(field) + " is no field of an invitation, or not a string");
+                        QuotedText.quote(field) + " is not an invitation field, or its value is not a string");
             }
         });
         Function<String, Optional<String>> text =
@@ -165,7 +166,7 @@ public final class CredentialResources {
         if (role == Role.LOAD_BALANCER
                 && Stream.of("domains", "ports", "addresses").anyMatch(body::has)) {
             throw new IllegalArgumentException(
-                    "a load balancer may do everything; domains, ports and addresses limit only a backend");
+                    "domains, ports and addresses can be restricted only for a backend, not for a load" + " balancer");
         }
         Duration ttl = TokenFlags.ttl(text.apply("ttl").orElse(DEFAULT_TTL));
         Instant end = Instant.now().plus(ttl).truncatedTo(ChronoUnit.SECONDS);
@@ -194,19 +195,20 @@ public final class CredentialResources {
         CompletableFuture<Optional<Replication>> listed;
         if (text.startsWith(ClusterSecret.API_TOKEN_PREFIX)) {
             listed = access.register(access.verify(text)
-                    .orElseThrow(() -> new IllegalArgumentException("the token is not of this cluster")));
+                    .orElseThrow(() -> new IllegalArgumentException("the token does not belong to this cluster")));
         } else {
             listed = access.register(JoinToken.parse(text), body.path("name").asText());
         }
         return listed.thenApply(replication -> replication
                 .map(stored -> ReplicatedReply.of(stored, json.createObjectNode()))
-                .orElseGet(() -> Reply.jsonLine(200, json.createObjectNode().put("message", "it is listed already"))));
+                .orElseGet(() ->
+                        Reply.jsonLine(200, json.createObjectNode().put("message", "the token is already listed"))));
     }
 
     private CompletableFuture<Reply> revoke(Caller caller, JsonNode body) {
         String name = body.path("name").asText();
         if (name.isEmpty()) {
-            throw new IllegalArgumentException("name what is to be revoked, as in {\"name\": \"web1\"}");
+            throw new IllegalArgumentException("specify what to revoke, as in {\"name\": \"web1\"}");
         }
         return access.revoke(name)
                 .thenApply(done -> ReplicatedReply.of(

@@ -36,7 +36,8 @@ final class FilterRemovalGuard {
                     && !sent.has(key)) {
                 throw new StoreException(
                         StoreException.Kind.INVALID,
-                        "this would drop the " + key + " that the document has now; send it too, or set it to null");
+                        "this would remove the document's existing " + key
+                                + "; include it in the request, or set it to null");
             }
         }
         if (sent.has(FILTERS) && sent.get(FILTERS).isEmpty()) {
@@ -58,8 +59,8 @@ final class FilterRemovalGuard {
         if (!named.containsAll(dropped)) {
             throw new StoreException(
                     StoreException.Kind.INVALID,
-                    "this would drop filters that the document has now (" + String.join(", ", dropped)
-                            + "); send them too, or add ?" + PARAMETER + "=" + String.join(",", dropped));
+                    "this would remove existing filters from the document (" + String.join(", ", dropped)
+                            + "); include them in the request, or add ?" + PARAMETER + "=" + String.join(",", dropped));
         }
     }
 

@@ -96,7 +96,7 @@ public final class LogLevel {
     public synchronized void reset() {
         if (end.isPresent()) {
             restore();
-            log.info("the log level is as before");
+            log.info("restored the previous log level");
         }
     }
 
@@ -113,7 +113,7 @@ public final class LogLevel {
                 }
             }
         } catch (ReflectiveOperationException | RuntimeException e) {
-            log.warn("the log level cannot be changed back: {}", e.toString());
+            log.warn("cannot restore the previous log level: {}", e.toString());
         }
         before.clear();
     }

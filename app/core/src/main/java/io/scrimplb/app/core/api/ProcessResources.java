@@ -34,7 +34,7 @@ public final class ProcessResources {
     private static final Key<Duration> TIME = Key.of(
                     "for",
                     ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofDays(1)),
-                    "Time after which the level is as before.")
+                    "Time after which the previous log level is restored.")
             .defaultsTo("10m");
 
     private static final ObjectType BODY = ObjectType.optional(LEVEL, TIME);
@@ -71,10 +71,10 @@ public final class ProcessResources {
         }
         Level chosen = wanted.get().need(LEVEL);
         Duration time = wanted.get().need(TIME);
-        log.info("{} sets the log level to {} for {} s", request.caller().name(), chosen, time.toSeconds());
+        log.info("{} set the log level to {} for {} s", request.caller().name(), chosen, time.toSeconds());
         return level.set(chosen, time)
                 ? logLevel()
-                : Reply.text(501, "the level of this log cannot be changed while the program runs");
+                : Reply.text(501, "the log level cannot be changed at run time with this logger");
     }
 
     private Reply resetLogLevel() {

@@ -24,7 +24,7 @@ public final class ReloadResource {
 
     public static Resource of(Role role, Supplier<Reload> reload) {
         return new Resource("POST", PATH, Access.OPERATE, request -> {
-            log.info("{} reloads the configuration", request.caller().name());
+            log.info("{} requested a configuration reload", request.caller().name());
             return reply(role, reload.get());
         });
     }
@@ -32,16 +32,18 @@ public final class ReloadResource {
     private static Reply reply(Role role, Reload result) {
         List<String> lines = new ArrayList<>();
         if (result.needRestart().isEmpty()) {
-            lines.add(result.applied() ? "reloaded" : "not reloaded, the present configuration stays:");
+            lines.add(result.applied() ? "reloaded" : "not reloaded; the current configuration stays in effect:");
         } else {
-            lines.add("only partly in force; these changes need a restart: " + String.join(", ", result.needRestart()));
+            lines.add(
+                    "only partly in effect; these changes need a restart: " + String.join(", ", result.needRestart()));
             lines.add(
                     role == Role.BACKEND
                             ? "restart the backend to apply them"
-                            : "a load balancer loses no request by 'scrimp lb --replace' with its flags, or as a service by 'systemctl reload scrimplb'");
+                            : "to restart a load balancer without losing requests, run 'scrimp lb --replace'"
+                                    + " with its usual flags, or 'systemctl reload scrimplb' if it is a service");
         }
         if (result.applied() && !result.errors().isEmpty()) {
-            lines.add("these parts are not in force:");
+            lines.add("these parts are not in effect:");
         }
         lines.addAll(result.errors());
         return Reply.text(result.errors().isEmpty() ? 200 : INVALID, String.join("\n", lines));

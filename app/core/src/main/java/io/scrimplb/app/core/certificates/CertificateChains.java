@@ -37,15 +37,15 @@ public final class CertificateChains {
             if (block.label().equals("CERTIFICATE") || block.label().equals("X509 CERTIFICATE")) {
                 found.add(certificate(block.der()));
             } else if (block.label().equals("TRUSTED CERTIFICATE")) {
-                throw new PemException(
-                        "holds a TRUSTED CERTIFICATE, which only OpenSSL reads; convert it with: openssl x509 -in FILE");
+                throw new PemException("contains a TRUSTED CERTIFICATE, which only OpenSSL reads; convert it with:"
+                        + " openssl x509 -in FILE");
             }
         }
         if (found.isEmpty()) {
             throw new PemException(
                     blocks.isEmpty()
                             ? "is not a PEM file: it has no line -----BEGIN CERTIFICATE-----"
-                            : "holds no certificate");
+                            : "contains no certificate");
         }
         return List.copyOf(found);
     }
@@ -55,7 +55,7 @@ public final class CertificateChains {
             return (X509Certificate)
                     CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(der));
         } catch (CertificateException | RuntimeException damaged) {
-            throw new PemException("holds a certificate that cannot be read; it is damaged");
+            throw new PemException("contains a certificate that cannot be read; it is damaged");
         }
     }
 

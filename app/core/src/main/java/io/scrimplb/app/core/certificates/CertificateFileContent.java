@@ -81,12 +81,13 @@ public final class CertificateFileContent {
         try {
             List<X509Certificate> there = CertificateChains.read(chain);
             CertificateChains.Ordered ordered = CertificateChains.ordered(there, privateKey)
-                    .orElseThrow(() ->
-                            new PemException("holds no certificate that the key in " + file.key() + " belongs to"));
+                    .orElseThrow(
+                            () -> new PemException("contains no certificate that matches the key in " + file.key()));
             List<String> notes = new ArrayList<>();
             if (ordered.rearranged()) {
-                notes.add("its certificates are not in order, or some do not belong to the chain; clients get "
-                        + ordered.certificates().size() + " of " + there.size() + ", in the right order");
+                notes.add("its certificates are not in order, or some do not belong to the chain; "
+                        + ordered.certificates().size() + " of " + there.size()
+                        + " are sent to clients, in the correct order");
             }
             return new Usable(new CertificateSpec(file.name(), ordered.certificates(), privateKey), notes);
         } catch (PemException e) {
@@ -104,9 +105,9 @@ public final class CertificateFileContent {
             return bytes;
         } catch (NoSuchFileException e) {
             throw new CertificateFileException(
-                    file, "no such file; check the path (relative ones start at the working directory)");
+                    file, "no such file; check the path (relative paths start at the working directory)");
         } catch (AccessDeniedException e) {
-            throw new CertificateFileException(file, "may not be read by this user; check its owner and permissions");
+            throw new CertificateFileException(file, "is not readable by this user; check its owner and permissions");
         } catch (IOException e) {
             throw new CertificateFileException(
                     file,

@@ -170,8 +170,8 @@ public final class CertificateFileWatcher implements AutoCloseable {
                     file.name(),
                     problem,
                     inUse == null
-                            ? "it is not used, and clients get a self-signed one if there is no other"
-                            : "the previous one stays in use");
+                            ? "it is ignored, and clients get a self-signed certificate if no other is available"
+                            : "the previous certificate stays in use");
         }
 
         CertificateEntry entry() {

@@ -37,7 +37,7 @@ public final class Pem {
                 text.append(block("CERTIFICATE", certificate.getEncoded()));
             }
         } catch (CertificateEncodingException e) {
-            throw new IllegalStateException("a certificate that was read cannot be written", e);
+            throw new IllegalStateException("cannot encode a parsed certificate", e);
         }
         return text.toString();
     }
@@ -63,7 +63,7 @@ public final class Pem {
 
     static List<Block> blocks(byte[] file) throws PemException {
         if (file.length > MAX_BYTES) {
-            throw new PemException("has more than " + MAX_BYTES / 1024 + " KiB");
+            throw new PemException("is larger than " + MAX_BYTES / 1024 + " KiB");
         }
         String text = new String(file, StandardCharsets.ISO_8859_1);
         List<Block> blocks = new ArrayList<>();
@@ -77,7 +77,7 @@ public final class Pem {
                 throw new PemException("is incomplete: it has no line -----END " + label + "-----");
             }
             if (blocks.size() == MAX_BLOCKS) {
-                throw new PemException("holds more than " + MAX_BLOCKS + " blocks");
+                throw new PemException("contains more than " + MAX_BLOCKS + " blocks");
             }
             blocks.add(block(label, text.substring(begin.end(), end)));
             from = end + closing.length();
@@ -95,7 +95,7 @@ public final class Pem {
         } catch (IllegalArgumentException notBase64) {
             // The message of the exception may quote a key.
 
-            throw new PemException("holds a " + label + " that is not Base64; it is damaged");
+            throw new PemException("contains a " + label + " that is not Base64; it is damaged");
         }
     }
 }

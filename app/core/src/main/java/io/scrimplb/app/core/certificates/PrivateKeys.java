@@ -42,7 +42,7 @@ public final class PrivateKeys {
                 continue;
             }
             if (found != null) {
-                throw new PemException("holds more than one private key");
+                throw new PemException("contains more than one private key");
             }
             found = key(block, blocks);
         }
@@ -50,16 +50,15 @@ public final class PrivateKeys {
             throw new PemException(
                     blocks.isEmpty()
                             ? "is not a PEM file: it has no line -----BEGIN PRIVATE KEY-----"
-                            : "holds no private key");
+                            : "contains no private key");
         }
         return found;
     }
 
     private static PrivateKey key(Pem.Block block, List<Pem.Block> blocks) throws PemException {
         if (block.encrypted()) {
-            throw new PemException(
-                    "is encrypted, and this program cannot ask for the pass phrase; decrypt it with: openssl pkey -in"
-                            + " ENCRYPTED -out PLAIN, and let only this service read the result");
+            throw new PemException("is encrypted, and this program cannot ask for the pass phrase; decrypt it with:"
+                    + " openssl pkey -in ENCRYPTED -out PLAIN, and make the result readable only by this" + " service");
         }
         return switch (block.label()) {
             case "PRIVATE KEY" -> pkcs8(block.der());
@@ -73,7 +72,7 @@ public final class PrivateKeys {
                         DerWriter.bytesOf(writer -> writer.sequence(
                                 algorithm -> algorithm.oid(EC_PUBLIC_KEY).encoded(curve(block, blocks)))),
                         block.der()));
-            default -> throw new PemException("holds a " + block.label() + "; only RSA and EC keys are used");
+            default -> throw new PemException("contains a " + block.label() + "; only RSA and EC keys are supported");
         };
     }
 
@@ -116,11 +115,11 @@ public final class PrivateKeys {
             } catch (InvalidKeySpecException other) {
                 // It may be a key of the other algorithm.
             } catch (GeneralSecurityException e) {
-                throw new IllegalStateException("this JDK knows no " + algorithm + " keys", e);
+                throw new IllegalStateException("this JDK does not support " + algorithm + " keys", e);
             }
         }
-        throw new PemException(
-                "holds a private key that cannot be used: damaged, or neither RSA nor one of the curves P-256, P-384 and P-521");
+        throw new PemException("contains an unusable private key: it is damaged, or is neither RSA nor EC with P-256,"
+                + " P-384 or P-521");
     }
 
     private static boolean hasTlsCurve(ECPrivateKey key) throws GeneralSecurityException {

@@ -70,7 +70,7 @@ public final class SelfSignedCertificate {
                     CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(der));
             return new CertificateSpec(name, List.of(certificate), pair.getPrivate());
         } catch (CertificateException e) {
-            throw new IllegalStateException("this JDK cannot read a certificate that was made here", e);
+            throw new IllegalStateException("this JDK cannot parse the generated certificate", e);
         }
     }
 

@@ -174,9 +174,9 @@ public final class AdminClient {
         boolean withheld = reply.status() == HttpURLConnection.HTTP_UNAUTHORIZED && kind == Kind.GUESSED;
         return address
                 + (withheld
-                        ? " needs a token, and this user finds no socket of the process; run this as its user or with sudo, with the same -c FILE,"
-                                + " or send the token by naming the address with --admin-address"
-                        : " refuses: " + reply.text());
+                        ? " denied access. Run this command with sudo and the same -c FILE as the process,"
+                                + " or use --admin-address to send the admin-token"
+                        : " refused the request: " + reply.text());
     }
 
     /**
@@ -279,7 +279,7 @@ public final class AdminClient {
         for (int count = 0; count >= 0; count = channel.read(piece.clear())) {
             all.write(piece.array(), 0, count);
             if (all.size() > MAX_RESPONSE_BYTES) {
-                throw new IOException("the answer is too long");
+                throw new IOException("the response is too long");
             }
             if (count == 0) {
                 await(channel, SelectionKey.OP_READ, deadline);
@@ -304,12 +304,12 @@ public final class AdminClient {
         int end = text.indexOf(END_OF_HEAD);
         Matcher status = STATUS.matcher(text);
         if (end < 0 || !status.lookingAt()) {
-            throw new IOException(text.isEmpty() ? "the connection was closed" : "the answer is not HTTP");
+            throw new IOException(text.isEmpty() ? "the connection was closed" : "the response is not HTTP");
         }
         int start = end + END_OF_HEAD.length();
         Matcher length = LENGTH.matcher(text).region(0, end);
         if (length.find() && Integer.parseInt(length.group(1)) > response.length - start) {
-            throw new IOException("the answer is cut off");
+            throw new IOException("the response is truncated");
         }
         return new Reply(
                 Integer.parseInt(status.group(1)),

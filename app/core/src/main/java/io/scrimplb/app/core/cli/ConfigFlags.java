@@ -16,7 +16,9 @@ import picocli.CommandLine.ParameterException;
 public final class ConfigFlags {
     public static final String APPLICATION = "NAME=TARGET[,DOMAIN[/PATH]]...";
     public static final String TARGET =
-            "TARGET is a port of this machine, HOST:PORT, a URL, a directory that begins with / or ./, or unix:PATH. Add /tcp, /udp, /https, /h2c or /tls after a port for another protocol than http, and @PORT to choose the port that clients use at the load balancer";
+            "TARGET is a port on this machine, HOST:PORT, a URL, a directory that begins with / or ./, or"
+                    + " unix:PATH. Add /tcp, /udp, /https, /h2c or /tls after a port for a protocol other than http,"
+                    + " and @PORT to choose the port that clients use at the load balancer";
 
     private final CommandSpec command;
     private final OptionSpec file;
@@ -35,8 +37,8 @@ public final class ConfigFlags {
         this.file = OptionSpec.builder("-c", "--config", "-config-file")
                 .paramLabel("FILE")
                 .type(Path.class)
-                .description(
-                        "Configuration file, JSON or YAML. Default: scrimp.json or scrimp.yaml, here or in /etc/scrimplb")
+                .description("Configuration file, JSON or YAML. Default: scrimp.json or scrimp.yaml, in ./ or"
+                        + " /etc/scrimplb")
                 .build();
         command.addOption(file);
     }
@@ -61,7 +63,7 @@ public final class ConfigFlags {
                 .type(List.class)
                 .auxiliaryTypes(ApplicationFlag.class)
                 .converters(CommandSpecs.checked(ApplicationFlag::parse))
-                .description("An application of this machine. " + TARGET + ". Repeatable")
+                .description("An application on this machine. " + TARGET + ". Repeatable")
                 .build();
         command.addOption(applications);
         return this;
@@ -73,7 +75,8 @@ public final class ConfigFlags {
                 command,
                 "--acme",
                 "EMAIL",
-                "Serves HTTPS with certificates from Let's Encrypt, or from the configured authority. With this flag you accept its terms",
+                "Serves HTTPS with certificates from Let's Encrypt, or from the configured CA. By using"
+                        + " this flag, you accept the CA's terms of service",
                 Overrides::parseAcme);
         return this;
     }
@@ -90,9 +93,9 @@ public final class ConfigFlags {
                 .type(String.class)
                 .arity("0..1")
                 .fallbackValue("on")
-                .description(
-                        "Requests come encrypted through connections that this backend makes. MODE is on, auto (unless"
-                                + " the direct way works within a private network; the default with a join token) or off")
+                .description("Receives requests through an encrypted tunnel that this backend opens. MODE is"
+                        + " on, off or auto. auto, the default with a join token, prefers a direct"
+                        + " connection within a private network")
                 .build();
         command.addOption(tunnel);
         return this;
@@ -105,8 +108,8 @@ public final class ConfigFlags {
                 .type(String.class)
                 .arity("0..1")
                 .fallbackValue("scrimp")
-                .description(
-                        "Serves the labelled containers of Docker or Podman, whose socket is equivalent to root. LABELS adds those of traefik, virtual-host, or both with a comma")
+                .description("Serves labelled Docker or Podman containers, using their root-equivalent socket. LABELS"
+                        + " adds other label formats: traefik, virtual-host or both")
                 .build();
         command.addOption(docker);
         return this;
@@ -115,7 +118,7 @@ public final class ConfigFlags {
     /** Adds {@code --no-docker}. */
     public ConfigFlags withNoDocker() {
         noDocker = OptionSpec.builder("--no-docker")
-                .description("Turns off the key docker of the configuration file")
+                .description("Disables container discovery, even if configured")
                 .build();
         command.addOption(noDocker);
         return this;
@@ -137,9 +140,8 @@ public final class ConfigFlags {
 
     /** For a command that asks a process. */
     public ConfigFlags withProcessAddress() {
-        return withAdminAddress(
-                "Admin address of the process to ask. Only this address gets the admin-token. Default: the Unix"
-                        + " socket of the process on this machine, which needs no token");
+        return withAdminAddress("Admin address to contact. The admin-token is sent only to this address. Default: the"
+                + " local process's Unix socket, which needs no token");
     }
 
     private ConfigFlags withAdminAddress(String description) {
@@ -180,8 +182,7 @@ public final class ConfigFlags {
             return labels;
         }
         if (labels.isPresent()) {
-            throw new ParameterException(
-                    command.commandLine(), "--docker and --no-docker contradict each other; give one of them");
+            throw new ParameterException(command.commandLine(), "--docker and --no-docker cannot be used together");
         }
         return Optional.of(Overrides.NO_DOCKER);
     }

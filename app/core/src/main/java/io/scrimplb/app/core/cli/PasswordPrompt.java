@@ -32,7 +32,7 @@ public record PasswordPrompt(CommandContext context) {
         try (Terminal.Modes restored = hidden.get()) {
             byte[] first = ask(prompt);
             if (!Arrays.equals(first, ask("Once more: "))) {
-                throw new CommandFailure("the two passwords differ; try again");
+                throw new CommandFailure("the passwords do not match; try again");
             }
             return first;
         }

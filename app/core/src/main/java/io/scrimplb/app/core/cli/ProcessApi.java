@@ -45,8 +45,8 @@ public final class ProcessApi {
 
     private static ProcessApi one(ProcessSearch search, String what) {
         return new ProcessApi(search.one()
-                .orElseThrow(() -> new CommandFailure("no " + what + " answers at " + search.places() + "; "
-                        + ProcessSearch.ADVICE + ". 'scrimp doctor' looks for the reason")));
+                .orElseThrow(() -> new CommandFailure("no " + what + " responds at " + search.places() + "; "
+                        + ProcessSearch.ADVICE + ". Run 'scrimp doctor' to find the cause")));
     }
 
     /** Where the process is asked, for messages. */
@@ -62,8 +62,8 @@ public final class ProcessApi {
      */
     public JsonNode get(String target) {
         return find(target)
-                .orElseThrow(() ->
-                        new CommandFailure(address() + " does not know " + target + "; it is of an older version"));
+                .orElseThrow(() -> new CommandFailure(
+                        address() + " does not support " + target + ", because it runs an older version"));
     }
 
     /** As {@link #get(String)}, followed by {@link #bind}. */
@@ -83,7 +83,7 @@ public final class ProcessApi {
 
     private JsonNode change(String method, String target, JsonNode body) {
         return ask(() -> client.send(method, target, body.toString(), CHANGE))
-                .orElseThrow(() -> new CommandFailure(address() + " is no load balancer"));
+                .orElseThrow(() -> new CommandFailure(address() + " is not a load balancer"));
     }
 
     /** As {@link #post}, without a body. Empty if the process does not have this resource. */
@@ -146,9 +146,9 @@ public final class ProcessApi {
                     ? Optional.empty()
                     : Optional.of(client.requireOk(reply).json());
         } catch (JsonProcessingException e) {
-            throw new CommandFailure(address() + " is no load balancer or backend");
+            throw new CommandFailure(address() + " is not a load balancer or backend");
         } catch (IOException e) {
-            throw new CommandFailure(address() + " does not answer any more (" + IoErrorText.text(e) + ")");
+            throw new CommandFailure(address() + " stopped responding (" + IoErrorText.text(e) + ")");
         }
     }
 }

@@ -36,7 +36,8 @@ public final class ProcessSearch {
 
     /** What to do if no process is found. */
     public static final String ADVICE =
-            "run this where it runs, as its user or with sudo, or name its address with --admin-address";
+            "run this command on its machine, as its user or with sudo, or specify its address with"
+                    + " --admin-address";
 
     /** Where the unit of the Debian package keeps the state of a backend. */
     private static final Path PACKAGE_BACKEND = Path.of("/var/lib/scrimplb-backend");
@@ -196,9 +197,9 @@ public final class ProcessSearch {
         if (first.size() > 1) {
             throw new CommandFailure(QuotedText.printable(
                     "several " + (first.get(0).role() == Role.BACKEND ? "backends" : "load balancers")
-                            + " run here ("
+                            + " are running on this machine ("
                             + first.stream().map(Found::description).collect(Collectors.joining("; "))
-                            + "); name one with -c FILE or --admin-address"));
+                            + "); select one with -c FILE or --admin-address"));
         }
         return first.stream().map(Found::client).findFirst();
     }

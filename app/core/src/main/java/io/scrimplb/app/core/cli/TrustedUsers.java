@@ -30,7 +30,7 @@ record TrustedUsers(List<Path> stateDirectories) {
     void checkListener(InetSocketAddress address) throws IOException {
         List<SocketTable.Entry> listeners = SocketTable.listeners(address);
         if (listeners.isEmpty() && SocketTable.isAvailable()) {
-            throw new IOException("no process of this machine listens there");
+            throw new IOException("no process on this machine listens there");
         }
         for (SocketTable.Entry listener : listeners) {
             check(user(listener.userId()));

@@ -121,7 +121,7 @@ public record ClusterAddress(
         try {
             return InetAddress.getByName(advertised instanceof Inet6Address ? EVERY_IPV6 : EVERY_IPV4);
         } catch (UnknownHostException e) {
-            throw new IllegalStateException("an IP address needs no name server", e);
+            throw new IllegalStateException("unexpected DNS lookup for an IP address", e);
         }
     }
 
@@ -131,8 +131,8 @@ public record ClusterAddress(
             // A backend waits for an address and reports that itself.
             if (found.isLoopbackAddress() && role == Role.LOAD_BALANCER) {
                 log.warn(
-                        "the resolver {} finds only {}, so members on other machines cannot reach this one:"
-                                + " set advertise-address to one that the others reach",
+                        "the resolver {} finds only {}, so members on other machines cannot reach this"
+                                + " one: set advertise-address to an address that they can reach",
                         resolver,
                         found.getHostAddress());
             }

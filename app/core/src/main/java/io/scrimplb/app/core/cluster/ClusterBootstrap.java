@@ -122,11 +122,12 @@ public final class ClusterBootstrap {
                 .withKey(MachineKey.generate());
         try {
             made.write(directory);
-            log.info("made the secret of a new cluster in {}", directory.path());
+            log.info("generated a secret for the new cluster in {}", directory.path());
         } catch (IOException e) {
             log.warn(
-                    "the secret of the new cluster cannot be saved in {}: {}; machines that you invite cannot join after a"
-                            + " restart, so set state-dir to a directory that this user can write",
+                    "the secret of the new cluster cannot be saved in {}: {}; machines that you invite"
+                            + " cannot join after a restart, so set state-dir to a directory that this user can"
+                            + " write to",
                     directory.path(),
                     IoErrorText.text(e));
         }
@@ -158,10 +159,10 @@ public final class ClusterBootstrap {
         }
         throw new StartException(
                 StartException.Kind.CONFIGURATION,
-                "this backend belongs to no cluster, and "
+                "this backend has not joined a cluster, and "
                         + config.loadBalancer().tls().statePath()
-                        + " has no secret of a load balancer of this user; run 'scrimp invite' on a load balancer, and here the"
-                        + " command that it prints");
+                        + " contains no secret from a load balancer run by this user; run 'scrimp invite' on a load"
+                        + " balancer, then run the printed command here");
     }
 
     /** A certificate with the id of the load balancer, so that revoking the machine ends both, and no second process holds the secret. */
@@ -174,7 +175,7 @@ public final class ClusterBootstrap {
                     JoinToken.certify(loadBalancer.secret().orElseThrow(), key.publicKey(), any, machine.id());
             return SavedCredential.of(key.id(), loadBalancer.cluster()).withToken(JoinToken.of(key, certified));
         } catch (SecretException e) {
-            throw new StartException(StartException.Kind.FAILED, "cannot make a certificate: " + e.getMessage());
+            throw new StartException(StartException.Kind.FAILED, "cannot create a certificate: " + e.getMessage());
         }
     }
 
@@ -239,17 +240,17 @@ public final class ClusterBootstrap {
                     addresses,
                     Optional.empty());
             saved.write(directory);
-            log.info("the invitation is accepted; this machine keeps its credential in {}", directory.path());
+            log.info("the invitation was accepted; this machine's credential is stored in {}", directory.path());
             return saved;
         } catch (IOException e) {
             throw new StartException(
                     StartException.Kind.CONFIGURATION,
                     "the credential of this machine cannot be saved in " + directory.path() + ": " + IoErrorText.text(e)
-                            + "; set STATE_DIRECTORY to a directory that this user can write");
+                            + "; set STATE_DIRECTORY to a directory that this user can write to");
         } catch (SecretException e) {
             throw new StartException(
                     StartException.Kind.FAILED,
-                    "the answer to the invitation cannot be read; upgrade the older of the two machines");
+                    "the response to the invitation cannot be read; upgrade the older of the two machines");
         }
     }
 
@@ -267,7 +268,7 @@ public final class ClusterBootstrap {
                 } catch (Enrollment.RefusedException e) {
                     refusal = refusal.isEmpty() ? String.valueOf(e.getMessage()) : refusal;
                 } catch (TrustException e) {
-                    foreign = "the invitation is for another cluster than the one at " + seed.hostPort()
+                    foreign = "the invitation is for a different cluster than the one at " + seed.hostPort()
                             + "; run 'scrimp invite' there for a new one";
                 } catch (IOException e) {
                     silent.add(seed.hostPort() + " (" + IoErrorText.text(e) + ")");
@@ -278,8 +279,8 @@ public final class ClusterBootstrap {
             }
             if (round == 1) {
                 log.warn(
-                        "no load balancer of the invitation answers at {}; open that port there, or add --join with an"
-                                + " address that this machine reaches; still trying",
+                        "no load balancer from the invitation responds at {}; open that port there, or add"
+                                + " --join with an address that this machine can reach; still trying",
                         String.join(", ", silent));
             }
             pause(RETRY.after(round));

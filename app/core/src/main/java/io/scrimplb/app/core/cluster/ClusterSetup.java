@@ -128,7 +128,7 @@ public final class ClusterSetup {
             boolean alone = self.getAddress().isLoopbackAddress()
                     && config.bindAddress().isEmpty();
             log.warn(ClusterConfig.OPEN_WARNING
-                    + (alone ? "; this machine has no private address, so only backends on it can join" : ""));
+                    + (alone ? "; this machine has no private address, so only local backends can join" : ""));
         }
         log.info(
                 "load balancer ready: cluster \"{}\" at {}; {}",

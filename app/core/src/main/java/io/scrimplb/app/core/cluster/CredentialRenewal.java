@@ -133,7 +133,7 @@ public final class CredentialRenewal implements AutoCloseable {
             String why = String.valueOf(e.getMessage());
             if (!why.equals(logged)) {
                 logged = why;
-                log.warn("the load balancer at {} gives no new credential: {}", AddressText.of(address), why);
+                log.warn("the load balancer at {} did not issue a new credential: {}", AddressText.of(address), why);
             }
         } catch (IOException | TrustException | SecretException e) {
             // The search for the cluster reports what is wrong with an address.

@@ -105,7 +105,7 @@ public record Enrollment(
             }
             return SavedCredential.BINDING.fromTree(json, Answer.class);
         } catch (JsonBindingException e) {
-            throw new IOException("the answer is malformed");
+            throw new IOException("the response is malformed");
         }
     }
 

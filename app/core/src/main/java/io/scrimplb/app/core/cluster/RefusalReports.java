@@ -36,7 +36,7 @@ public final class RefusalReports {
                         .map(line -> CoreProblem.ANNOUNCEMENT_REFUSED.about(loadBalancer.name(), line))
                         .toList());
         if (!change.ended().isEmpty() && problems().isEmpty()) {
-            log.info("load balancer {}: nothing is refused any more", loadBalancer.name());
+            log.info("load balancer {}: all earlier refusals are resolved", loadBalancer.name());
         }
     }
 

@@ -45,7 +45,8 @@ public record AllowedDirs(Optional<List<Path>> only) {
         return only.isEmpty()
                 ? real
                 : enclosing(real)
-                        .orElseThrow(() -> new FileSystemException(null, null, "a link leads out of allowed-dirs"));
+                        .orElseThrow(() ->
+                                new FileSystemException(null, null, "a symbolic link points outside allowed-dirs"));
     }
 
     private Optional<Path> enclosing(Path real) {

@@ -38,9 +38,7 @@ public record AnnouncementRequest(Application application, Optional<InetAddress>
     private static final String BODY = "body";
 
     private static final Key<InetAddress> ADDRESS = Key.of(
-            "address",
-            NetworkTypes.ADDRESS,
-            "Address of the application. Default: the one that the request comes from.");
+            "address", NetworkTypes.ADDRESS, "Address of the application. Default: the source address of the request.");
 
     private static final ObjectType TYPE =
             ApplicationSchema.withCommon(ApplicationSchema.NAME, ApplicationSchema.APPLICATION_PORT, ADDRESS);

@@ -167,7 +167,7 @@ public final class ApplicationDefaults {
                     : new DocumentParser("settings", problems);
             Optional<ConfigNode> document = parser.parse(own, false);
             if (!problems.isEmpty() || !(document.orElse(null) instanceof Mapping mapping)) {
-                refused.accept("settings that cannot be read");
+                refused.accept("unreadable settings");
                 return Optional.empty();
             }
             for (Map.Entry<String, ConfigNode.Entry> each : SettingsLayers.withoutFilters(
@@ -199,7 +199,7 @@ public final class ApplicationDefaults {
                 .filter(known -> known.name().equals(name))
                 .findFirst();
         if (key.isEmpty()) {
-            return Optional.of(QuotedText.line(name) + " is not known to this version");
+            return Optional.of(QuotedText.line(name) + " is not supported by this version");
         }
         ProblemList problems = new ProblemList();
         read(new Mapping(entry.keyOrigin(), Map.of(name, entry)), List.of(key.get()), problems);

@@ -234,7 +234,7 @@ public final class ApplicationDirectory {
         ProblemList problems = new ProblemList();
         ValueOrigin origin = new ValueOrigin.InFile(directory.toString(), 0, 0);
         if (!Files.exists(directory)) {
-            problems.add(origin, "", "no such directory; it is read as soon as it exists");
+            problems.add(origin, "", "no such directory; it will be read as soon as it exists");
             return new Listing(files, problems.list(), true, "");
         }
         boolean complete = false;
@@ -368,7 +368,7 @@ public final class ApplicationDirectory {
                         .ifPresentOrElse(
                                 why -> {
                                     problems.add(new ConfigProblem(
-                                            located.origin(), located.path(), why + "; this one is skipped"));
+                                            located.origin(), located.path(), why + "; this entry is skipped"));
                                     closed.add(located.application().closed());
                                 },
                                 () -> applications.add(located.application()));

@@ -120,7 +120,8 @@ public final class ApplicationFile {
                 isNew ? List.of(JsonPointer.empty()) : entries(editor, ApplicationVersion.nameIn(flag.name()));
         if (entries.size() > 1 && !flag.target().isEmpty()) {
             throw new IllegalArgumentException(
-                    path() + " has several entries for it; change their targets with: scrimp edit " + flag.name());
+                    path() + " has several entries for this application; change their targets with: scrimp edit "
+                            + flag.name());
         }
         for (Map.Entry<String, JsonNode> setting : settings.properties()) {
             String key = setting.getKey();
@@ -129,8 +130,9 @@ public final class ApplicationFile {
                             .distinct()
                             .count()
                     > 1) {
-                throw new IllegalArgumentException(path() + " has several entries for it, which differ in " + key
-                        + "; change them with: scrimp edit " + flag.name());
+                throw new IllegalArgumentException(
+                        path() + " has several entries for this application, which differ in " + key
+                                + "; change them with: scrimp edit " + flag.name());
             }
         }
         for (JsonPointer entry : entries) {
@@ -247,7 +249,7 @@ public final class ApplicationFile {
         if (text().isEmpty()) {
             FileReplacement.delete(path());
         } else if (Files.isSymbolicLink(path())) {
-            throw new IOException("it is a link, so change the file that it leads to");
+            throw new IOException("it is a symbolic link, so edit its target instead");
         } else {
             try (var replacement = new FileReplacement(path(), "")) {
                 // The owner may change, because this process is the one that has to read the file.

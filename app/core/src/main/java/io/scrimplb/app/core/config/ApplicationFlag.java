@@ -212,7 +212,7 @@ public record ApplicationFlag(
         private static String normalised(Matcher url) throws BadValueException {
             if (url.group(4) != null && !url.group(4).equals("/")) {
                 throw new BadValueException("a target cannot have a path; leave out " + QuotedText.quote(url.group(4))
-                        + ", and add the filter rewrite with 'scrimp edit'");
+                        + ", and add the rewrite filter with 'scrimp edit'");
             }
             String usualPort = Map.of("http", ":80", "https", ":443").getOrDefault(url.group(1), "");
             String address = url.group(2) + Objects.requireNonNullElse(url.group(3), usualPort);
@@ -236,7 +236,8 @@ public record ApplicationFlag(
             }
             if (Set.copyOf(routes.values()).size() > 1 || (routes.containsKey("") && routes.size() > 1)) {
                 throw new BadValueException(
-                        "an application has the same paths on all its domains; write each path after each domain, or make two applications");
+                        "an application must have the same paths on all its domains; write each path after"
+                                + " each domain, or define two applications");
             }
             List<String> paths =
                     routes.values().stream().limit(1).flatMap(Set::stream).toList();
@@ -263,8 +264,8 @@ public record ApplicationFlag(
             }
             int named = NetworkTypes.PORT.parse(part.substring(at + 1));
             if (listenPort.isPresent() && listenPort.get() != named) {
-                throw new BadValueException("an application has one listen port, not " + listenPort.get() + " and "
-                        + named + "; use --app twice with two names");
+                throw new BadValueException("an application can have only one listen port, not " + listenPort.get()
+                        + " and " + named + "; use --app twice with two names");
             }
             listenPort = Optional.of(named);
             return part.substring(0, at);

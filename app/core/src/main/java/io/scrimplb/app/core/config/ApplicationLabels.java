@@ -63,7 +63,8 @@ public final class ApplicationLabels {
                     || SleepSchema.UNIT.matches(parts[0])) {
                 problem(
                         Values.join(ROOT, label),
-                        "cannot be a label, because it would lead out of the container; remove it");
+                        "cannot be set by a label, because it would give access to resources outside the"
+                                + " container; remove it");
             } else if (parts.length > MAX_PARTS) {
                 problem(Values.join(ROOT, label), "has more than " + MAX_PARTS + " parts");
             } else if (value.isBlank()) {
@@ -93,7 +94,7 @@ public final class ApplicationLabels {
         String own = below.get("");
         if (own != null) {
             if (below.size() > 1) {
-                problem(path, "is set as a whole and by further labels; use one of the two ways");
+                problem(path, "is set both as a whole and through labels for its individual keys; use only one form");
             }
             return value(type, own, path);
         }

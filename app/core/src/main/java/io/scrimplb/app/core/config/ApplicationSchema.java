@@ -30,17 +30,20 @@ final class ApplicationSchema {
     static final Key<String> NAME = Key.of(
                     "name",
                     ScalarTypes.NAME,
-                    "Name of the application. In application-config-dir, the default is the name of the file. Backends that announce the same name share its requests. So do entries with the same name, domains and paths.")
+                    "Name of the application. In application-config-dir, the default is the name of the"
+                            + " file. Backends that announce the same name share its requests, as do entries with"
+                            + " the same name, domains and paths.")
             .mandatory();
     static final Key<Integer> LISTEN_PORT = Key.of(
             "listen-port",
             NetworkTypes.PORT,
             "Port on which clients reach the application at the load balancer. Default: its https port if"
-                    + " there are certificates, else its http port. Required for protocol tcp and udp.");
+                    + " there are certificates, otherwise its http port. Required for protocol tcp and udp.");
     static final Key<Integer> APPLICATION_PORT = Key.of(
                     "application-port",
                     NetworkTypes.PORT,
-                    "Port on which the application listens on the backend's machine. Required, unless it has files or address, or a filter responds to all requests.")
+                    "Port on which the application listens on the backend's machine. Required, unless"
+                            + " files or address is set, or a filter responds to all requests.")
             .alias("port");
     static final ScalarType<ApplicationProtocol> PROTOCOL_NAME =
             ScalarTypes.choice("protocol", ApplicationProtocol.class);
@@ -58,28 +61,31 @@ final class ApplicationSchema {
     static final Key<List<String>> PATHS = Key.of(
                     "paths",
                     new ListType<>("paths", ScalarTypes.PATH_PREFIX),
-                    "Path prefixes of the application. /admin covers everything below it; there are no patterns.")
+                    "Path prefixes of the application. /admin covers everything below it; patterns are not"
+                            + " supported.")
             .defaultsTo("/");
     static final Key<String> VERSION = Key.of(
             "version",
             ScalarTypes.VERSION,
-            "Version of the application, such as 1.4.2. One that is not compatible with the version that serves has to wait. See [Versions](../how-to/versions.md).");
+            "Version of the application, such as 1.4.2. A version that is incompatible with the serving"
+                    + " version is put on hold. See [Versions](../how-to/versions.md).");
     static final Key<Integer> WEIGHT = Key.of(
                     "weight",
                     ScalarTypes.integer(0, 1000),
-                    "Share of the requests, relative to the weights of the other endpoints. 0 takes no new clients, and keeps sticky ones.")
+                    "Share of the requests, relative to the weights of the other endpoints. With 0, the"
+                            + " endpoint keeps its sticky clients but gets no new ones.")
             .defaultsTo("100");
     static final Key<PemTypes.Authorities> CA = Key.of(
             "ca",
             PemTypes.AUTHORITIES,
-            "PEM file with the authority that signed the application's certificate. The file is on the same"
-                    + " machine as this setting. If the setting is in application-config-dir, changes of the PEM file"
-                    + " apply without a restart. Default: the authorities that Java trusts.");
+            "PEM file with the CA that signed the application's certificate. The file is read on the"
+                    + " machine where this setting is defined. If the setting is in application-config-dir, changes"
+                    + " to the PEM file apply without a restart. Default: the CAs that Java trusts.");
     static final Key<String> SERVER_NAME = Key.of(
             "server-name",
             NetworkTypes.EXACT_DOMAIN,
-            "Name that the load balancer asks for (SNI) and that the certificate must have. Default: the"
-                    + " first domain that is not a wildcard, else the address.");
+            "Server name that the load balancer sends (SNI) and that the certificate must match. Default:"
+                    + " the first domain that is not a wildcard, otherwise the address.");
     static final Key<Boolean> INSECURE = Key.of(
                     "insecure",
                     ScalarTypes.BOOLEAN,
@@ -112,7 +118,9 @@ final class ApplicationSchema {
     static final Key<Long> MEMORY =
             Key.of("memory", ScalarTypes.size(1, MAX_MEMORY_BYTES), "Memory that the application needs.");
     static final Key<Values> RESOURCES = Key.of(
-            "resources", ObjectType.optional(CPU, MEMORY), "Has no effect. What the application needs of its machine.");
+            "resources",
+            ObjectType.optional(CPU, MEMORY),
+            "Resources that the application needs. This setting has no effect.");
 
     /** Keys of an application on a backend and of one in {@code static-backends}. */
     private static final List<Key<?>> COMMON = List.of(

@@ -65,7 +65,8 @@ public final class ApplicationTarget {
         if (target.startsWith("/")) {
             if (!(application.local().orElse(null) instanceof LocalTarget.Directory before)) {
                 throw new IllegalArgumentException(application.name()
-                        + " serves no files, so it cannot move to a directory; set files in its definition");
+                        + " does not serve files, so it cannot be deployed to a directory; set 'files' in its"
+                        + " definition");
             }
             // Whoever may write the definition chooses the address of php-fpm, so that must not get more rights.
             AllowedDirs allowed = before.allowed().with(Path.of(target));

@@ -44,14 +44,14 @@ public final class AuthSchema {
                     text.startsWith("$$")
                             ? "has doubled dollar signs; write the hash with single ones, as in $2b$10$…"
                             : text.matches("[^:]+:\\$2.*")
-                                    ? "is a whole line of htpasswd; keep only the part after the colon"
-                                    : "is not a bcrypt hash such as $2b$10$…; 'scrimp hash-password' makes one. In a shell,"
-                                            + " put it in single quotes");
+                                    ? "is a complete htpasswd line; keep only the part after the colon"
+                                    : "is not a bcrypt hash such as $2b$10$…; create one with 'scrimp"
+                                            + " hash-password'. In a shell, put it in single quotes");
         }
         int cost = Integer.parseInt(text.substring(4, 6));
         if (cost < MIN_COST || cost > MAX_COST) {
-            throw new BadValueException("has the cost " + cost + ", but only " + MIN_COST + " to " + MAX_COST
-                    + " are allowed; 'scrimp hash-password' makes another hash");
+            throw new BadValueException("has a bcrypt cost of " + cost + ", but only " + MIN_COST + " to " + MAX_COST
+                    + " are allowed; create a new hash with 'scrimp hash-password'");
         }
         return text;
     });
@@ -68,38 +68,43 @@ public final class AuthSchema {
     static final Key<Map<String, String>> USERS = Key.of(
                     "users",
                     new MapType<>("names and hashes", USER, HASH),
-                    "Users with the bcrypt hashes of their passwords, from 'scrimp hash-password'. The application gets"
-                            + " the name in Remote-User.")
+                    "User names and their bcrypt password hashes, as printed by 'scrimp hash-password'."
+                            + " The application receives the user name in Remote-User.")
             .masked();
 
     static final Key<String> LOGIN = Key.of(
-                    "login", ScalarTypes.NAME, "Name of one of the load balancer's logins, in place of users.")
+                    "login",
+                    ScalarTypes.NAME,
+                    "Name of a login defined on the load balancer. Use either this key or users.")
             .protective();
 
     static final Key<List<String>> EMAILS = Key.of(
                     "emails",
                     new ListType<>("addresses and domains", EMAIL),
-                    "With a login by OpenID Connect: verified addresses that may use the application. @example.com"
-                            + " stands for all of that domain, and * for everybody who has an account at the provider.")
+                    "For an OpenID Connect login: verified e-mail addresses that may use the application."
+                            + " @example.com matches every address in that domain, and * matches every account at"
+                            + " the provider.")
             .protective();
 
     static final Key<List<String>> GROUPS = Key.of(
                     "groups",
                     new ListType<>("groups", ScalarTypes.TEXT),
-                    "With a login by OpenID Connect: groups whose members may use the application. With emails, a user has to fit both.")
+                    "For an OpenID Connect login: groups whose members may use the application. If emails"
+                            + " is also set, a user must match both.")
             .protective();
 
     static final Key<List<X509Certificate>> CLIENT_CA = Key.of(
                     "client-ca",
                     PemTypes.CLIENT_AUTHORITIES,
-                    "Authorities of the certificates that clients must have: a file on the same machine as this setting,"
-                            + " or the certificates themselves. The application gets the subject in X-Client-Subject.")
+                    "Requires a client certificate signed by one of these CAs. The value is either PEM"
+                            + " text, or a file on the machine where this setting is defined. The application"
+                            + " receives the certificate's subject in X-Client-Subject.")
             .protective();
 
     static final Key<Values> AUTH = Key.of(
                     "auth",
                     ObjectType.optional(USERS, LOGIN, EMAILS, GROUPS, CLIENT_CA).checkedBy(AuthSchema::fault),
-                    "Lets only users in who have a password or a certificate, or whom a login knows.")
+                    "Requires users to authenticate with a password, a client certificate or a login" + " service.")
             .protective();
 
     private AuthSchema() {}
@@ -123,8 +128,8 @@ public final class AuthSchema {
             }
         }
         return auth.is(GROUPS, groups -> groups.size() > MAX_GROUPS)
-                ? Optional.of(
-                        "has more than " + MAX_GROUPS + " groups; make one group for this application at the provider")
+                ? Optional.of("has more than " + MAX_GROUPS
+                        + " groups; create a single group for this application at the provider")
                 : Optional.empty();
     }
 

@@ -47,10 +47,12 @@ final class BalanceSchema {
     static final Key<HashKey> HASH = Key.of(
             "key",
             HASH_KEY_TYPE,
-            "For policy hash: requests with the same value go to the same endpoint. Default: client, its address.");
+            "For the hash policy: requests with the same value go to the same endpoint. Default: client,"
+                    + " which is the client's address.");
     static final Key<String> COST_PATH =
-            Key.of("path", ScalarTypes.PATH_PREFIX, "Only for requests whose path starts with this.");
-    static final Key<String> COST_HEADER = Key.of("header", ScalarTypes.NAME, "Only for requests with this header.");
+            Key.of("path", ScalarTypes.PATH_PREFIX, "Matches only requests whose path has this prefix.");
+    static final Key<String> COST_HEADER =
+            Key.of("header", ScalarTypes.NAME, "Matches only requests that have this header.");
     static final Key<Double> COST_CPU =
             Key.of("cpu", ScalarTypes.CORES, "CPU cores that a request uses.").defaultsTo("0.1");
     static final Key<Long> COST_MEMORY = Key.of(
@@ -59,7 +61,7 @@ final class BalanceSchema {
     static final Key<List<Values>> COSTS = Key.of(
             "costs",
             new ListType<>("costs", ObjectType.optional(COST_PATH, COST_HEADER, COST_CPU, COST_MEMORY)),
-            "For policy drf: what a request needs while it runs. The first entry that fits a request counts.");
+            "For the drf policy: resources that a request uses while it runs. The first matching entry" + " applies.");
 
     static final Key<Values> BALANCE = Key.of(
                     "balance",
@@ -69,7 +71,8 @@ final class BalanceSchema {
     static final Key<Boolean> STICKY = Key.of(
                     "sticky",
                     ScalarTypes.BOOLEAN,
-                    "Keeps a client on the endpoint that got its first request, by a cookie. Only for HTTP.")
+                    "Uses a cookie to keep each client on the endpoint that served its first request. Only"
+                            + " for HTTP.")
             .defaultsTo("false");
 
     private BalanceSchema() {}

@@ -40,8 +40,8 @@ public record ClusterConfig(
 
     /** For log, status and console. */
     public static final String OPEN_WARNING =
-            "this cluster is open: whoever reaches its cluster port can join and take over any domain;"
-                    + " set the same cluster-secret on all members ('scrimp secret' prints one)";
+            "this cluster is open: anyone who can reach its cluster port can join and take over any"
+                    + " domain; set the same cluster-secret on all members ('scrimp secret' prints one)";
 
     private static String set(Optional<?> value) {
         return value.isPresent() ? "set" : "none";

@@ -24,8 +24,7 @@ final class ConditionSchema {
         if (text.matches("[\\w.~-]{0,63}[\\w~-]")) {
             return text;
         }
-        throw new BadValueException(
-                "must be the end of a name, such as .php, without a star or a pattern, not " + QuotedText.quote(text));
+        throw new BadValueException("must be a suffix such as .php, without wildcards, not " + QuotedText.quote(text));
     });
 
     private static final ScalarType<String> METHOD = new ScalarType<>("method", text -> {
@@ -46,9 +45,7 @@ final class ConditionSchema {
         if (text.matches("\\*|(?![*~^ ])[ -~]{1,1024}(?<! )")) {
             return text;
         }
-        throw new BadValueException(
-                "must be a whole value, or its beginning and a *; there are no other patterns, so not "
-                        + QuotedText.quote(text));
+        throw new BadValueException("must be an exact value or a prefix followed by *, not " + QuotedText.quote(text));
     });
 
     private static final Key<List<String>> DOMAINS =
@@ -57,8 +54,8 @@ final class ConditionSchema {
             list("paths", ScalarTypes.PATH_PREFIX, "Path prefixes. /admin covers everything below it.");
     private static final Key<List<String>> EXACT_PATHS = list("exact-paths", ScalarTypes.PATH_PREFIX, "Whole paths.");
     private static final Key<List<String>> SUFFIXES =
-            list("suffixes", SUFFIX, "Ends of any segment of the path. .php fits /a.php and /a.php/x.");
-    private static final Key<List<String>> METHODS = list("methods", METHOD, "Methods. GET covers HEAD.");
+            list("suffixes", SUFFIX, "Suffixes of any path segment. For example, .php matches /a.php and /a.php/x.");
+    private static final Key<List<String>> METHODS = list("methods", METHOD, "Request methods. GET also matches HEAD.");
     private static final Key<List<List<AddressRange>>> CLIENTS =
             list("clients", ProxyNetworks.TYPE, "Networks and addresses of clients.");
 
@@ -66,7 +63,7 @@ final class ConditionSchema {
     private static final Key<Map<String, List<String>>> HEADERS = Key.of(
                     "headers",
                     new MapType<>("names and values", HEADER_NAME, new ListType<>("values", HEADER_VALUE)),
-                    "Headers, each with one value or a list. A * at the end of a value stands for any rest.")
+                    "Headers, each with one value or a list. A value that ends in * matches as a prefix.")
             .masked();
 
     private static final List<Key<?>> PARTS = List.of(DOMAINS, PATHS, EXACT_PATHS, SUFFIXES, METHODS, CLIENTS, HEADERS);
@@ -75,12 +72,13 @@ final class ConditionSchema {
     static final Key<Values> WHEN = Key.of(
                     "when",
                     CONDITION,
-                    "Applies the filters of this entry only to requests that fit all its keys, and one value of each.")
+                    "Applies this entry's filters only to requests that match every key of this condition."
+                            + " A key matches if any of its values does.")
             .protective();
     static final Key<List<Values>> UNLESS = Key.of(
             "unless",
             new ListType<>("conditions", CONDITION, true),
-            "Skips the filters of this entry for requests that fit this condition, or one of a list.");
+            "Skips this entry's filters for requests that match this condition, or any condition in a list.");
 
     private ConditionSchema() {}
 

@@ -106,15 +106,15 @@ public final class ConfigChecks {
             problems.add(
                     application.origin(ApplicationSchema.PROTOCOL),
                     application.path(ApplicationSchema.LISTEN_PORT),
-                    "is required with protocol " + protocol.label() + ", because only the port tells " + protocol
-                            + " applications apart");
+                    "is required with protocol " + protocol.label() + ", because " + protocol
+                            + " applications are distinguished only by their port");
         }
         if (tls && application.is(ApplicationSchema.DOMAINS, List::isEmpty)) {
             problems.add(
                     application.origin(ApplicationSchema.PROTOCOL),
                     application.path(ApplicationSchema.DOMAINS),
-                    "is required with protocol tls, because only the requested host name tells these applications"
-                            + " apart");
+                    "is required with protocol tls, because such applications are distinguished only by"
+                            + " the requested host name");
         }
         if (application.has(ApplicationSchema.BACKEND_TLS)
                 && application.is(ApplicationSchema.PROTOCOL, named -> named != ApplicationProtocol.HTTPS)) {
@@ -179,9 +179,9 @@ public final class ConfigChecks {
             problems.add(
                     application.origin(),
                     application.path(),
-                    "its settings from balance to filters have " + length + " characters, but only "
+                    "its settings (balance, filters and so on) take " + length + " characters, but only "
                             + WireLimits.SETTINGS_CHARS
-                            + " can be announced; shorten them, or write them at the load balancer");
+                            + " can be announced; shorten them, or define them on the load balancer");
         }
     }
 
@@ -251,8 +251,8 @@ public final class ConfigChecks {
             problems.add(
                     root,
                     ScrimpSchema.PROVIDER,
-                    "is required, so that a backend finds its load balancer: use --join HOST[:PORT], or set provider to"
-                            + " one of manual, file, s3, http, dns");
+                    "is required for a backend to find its load balancer: use --join HOST[:PORT], or set"
+                            + " provider to one of manual, file, s3, http, dns");
         }
     }
 
@@ -280,8 +280,7 @@ public final class ConfigChecks {
         if (ip && addresses) {
             problems.add(config, ProviderSchema.IP, "cannot be set together with addresses; remove one of the two");
         } else if (!ip && !addresses) {
-            problems.add(
-                    config.origin(), config.path(), "the provider manual needs ip or addresses; set one of the two");
+            problems.add(config.origin(), config.path(), "the manual provider requires either ip or addresses");
         }
     }
 
@@ -292,8 +291,8 @@ public final class ConfigChecks {
             problems.add(
                     root,
                     ScrimpSchema.ADMIN_TOKEN,
-                    "is a token for clients, which every member with the cluster secret accepts already; remove it, or"
-                            + " set another one that allows everything ('scrimp secret' prints one)");
+                    "is a client token, which every member with the cluster secret already accepts; remove"
+                            + " it, or set a separate token for full access ('scrimp secret' prints one)");
         }
         Optional<HostPort> address = root.find(ScrimpSchema.ADMIN_ADDRESS).flatMap(given -> given);
         if (address.isPresent()

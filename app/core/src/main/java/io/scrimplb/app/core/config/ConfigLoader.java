@@ -205,8 +205,8 @@ public final class ConfigLoader {
                 .map(other -> new ConfigProblem(
                         new ValueOrigin.InFile(other.toString(), 0, 0),
                         "",
-                        "is not read, because " + read
-                                + " comes first; put all settings into one of them, and delete the other"));
+                        "is ignored, because " + read
+                                + " takes precedence; put all settings into one of them, and delete the other"));
     }
 
     /** The file that {@link #load} would read. Empty if none is named and none is found. */

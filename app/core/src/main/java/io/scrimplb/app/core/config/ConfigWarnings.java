@@ -40,7 +40,7 @@ public final class ConfigWarnings {
         Values balancer = root.need(ScrimpSchema.LOAD_BALANCER_CONFIG);
         if (!TlsSchema.hasCertificateFiles(balancer)
                 && schema.presentSections(Place.CERTIFICATES, root).isEmpty()) {
-            found.unused(balancer, TlsSchema.HTTPS_REDIRECT_PORT, "without certificates, nothing uses https");
+            found.unused(balancer, TlsSchema.HTTPS_REDIRECT_PORT, "HTTPS is not used without certificates");
         }
         found.checkUnused(balancer);
         root.need(ScrimpSchema.BACKEND_CONFIG).need(ScrimpSchema.APPLICATIONS).forEach(found::checkApplication);
@@ -52,9 +52,9 @@ public final class ConfigWarnings {
             found.checkProxies(balancer.path(key), LoadBalancerSchema.networks(balancer, key));
         }
         if (root.is(ScrimpSchema.ADMIN_TOKEN, AdminConfig::isWeak)) {
-            found.warnings.add(
-                    root.path(ScrimpSchema.ADMIN_TOKEN) + " has fewer than " + AdminConfig.MIN_TOKEN_CHARACTERS
-                            + " characters and can be guessed; use a random one, such as 'scrimp secret' prints");
+            found.warnings.add(root.path(ScrimpSchema.ADMIN_TOKEN) + " has fewer than "
+                    + AdminConfig.MIN_TOKEN_CHARACTERS
+                    + " characters and can be guessed; use a random value, such as the output of 'scrimp" + " secret'");
         }
         return found.warnings;
     }
@@ -92,9 +92,9 @@ public final class ConfigWarnings {
         List<String> lines = new ArrayList<>();
         for (FilterSpec filter : filters) {
             if (filter.unconditional() instanceof AuthSpec auth && !auth.login().isEmpty()) {
-                lines.add(
-                        "auth names the login " + auth.login()
-                                + ", which cannot be checked with this file: make sure that every load balancer has it in load-balancer-config.logins, or clients get 503");
+                lines.add("auth refers to the login " + auth.login()
+                        + ", which cannot be verified from this file: make sure that every load balancer"
+                        + " defines it in load-balancer-config.logins, or clients get 503");
             }
         }
         return lines;
@@ -109,8 +109,9 @@ public final class ConfigWarnings {
     public void checkToken(JoinToken token, String key) {
         Optional<Instant> end = token.grant().joinsUntil();
         if (end.isPresent() && !token.grant().mayJoin(Instant.now())) {
-            warnings.add(key + " expired at " + end.get() + " by the clock of this machine; if the clock of the load"
-                    + " balancer agrees, create a new token there with 'scrimp token create'");
+            warnings.add(key + " expired at " + end.get()
+                    + " according to this machine's clock; if the load balancer's clock agrees, create a new token"
+                    + " there with 'scrimp token create'");
         }
     }
 
@@ -141,7 +142,7 @@ public final class ConfigWarnings {
     }
 
     private void checkApplication(Values application) {
-        unused(application, ApplicationSchema.RESOURCES, "nothing is limited by it");
+        unused(application, ApplicationSchema.RESOURCES, "it does not limit anything");
         checkBalance(application, SettingsSchema.OWN);
     }
 

@@ -78,7 +78,7 @@ public final class ContainedFile {
             }
         }
         throw new RefusedException(
-                "is a link that does not lead to a file in this directory; copy the file here instead");
+                "is a symbolic link that does not point to a file in this directory; copy the file here" + " instead");
     }
 
     /**

@@ -16,24 +16,28 @@ final class CookieSchema {
     /** Browsers keep no cookie longer. */
     private static final Duration LONGEST = Duration.ofDays(400);
 
-    private static final Key<String> NAME =
-            Key.of("name", text("name", "[^/]+", "server"), "Default: scrimp- and the name of the application.");
+    private static final Key<String> NAME = Key.of(
+            "name",
+            text("name", "[^/]+", "server"),
+            "Name of the cookie. Default: scrimp- followed by the application name.");
     private static final Key<String> PATH = Key.of(
-                    "path", text("path", "/.*", "/shop"), "Browsers send it only below this path.")
+                    "path", text("path", "/.*", "/shop"), "Path prefix for which browsers send the cookie.")
             .defaultsTo("/");
     private static final Key<String> DOMAIN = Key.of(
             "domain",
             text("domain", "[A-Za-z0-9.-]+", "example.com"),
-            "Browsers send it to this domain and all below it. Default: only the host of the request.");
+            "Domain, including its subdomains, to which browsers send the cookie. Default: only the"
+                    + " requested host.");
     private static final Key<CookieSpec.SameSite> SAME_SITE = Key.of(
                     "same-site",
                     ScalarTypes.choice("value", CookieSpec.SameSite.class),
-                    "Take none if pages of other sites embed or call the application.")
+                    "SameSite attribute of the cookie. Use none if other sites embed or call the" + " application.")
             .defaultsTo("lax");
     private static final Key<Boolean> SECURE = Key.of(
             "secure",
             ScalarTypes.BOOLEAN,
-            "Browsers send it only by HTTPS. Default: true for clients with TLS, and with same-site none.");
+            "Whether browsers send the cookie only over HTTPS. Default: true if the client uses TLS or"
+                    + " same-site is none.");
     static final Key<Values> STICKY_COOKIE = Key.of(
             "sticky-cookie",
             ObjectType.optional(
@@ -43,13 +47,14 @@ final class CookieSchema {
                             Key.of(
                                     "max-age",
                                     ScalarTypes.duration(Duration.ofSeconds(1), LONGEST),
-                                    "Time from the first response until it ends. Default: until the browser closes."),
+                                    "Lifetime of the cookie, counted from the first response. Default:"
+                                            + " until the browser closes."),
                             SAME_SITE,
                             SECURE,
-                            Key.of("http-only", ScalarTypes.BOOLEAN, "Hides it from scripts.")
+                            Key.of("http-only", ScalarTypes.BOOLEAN, "Hides the cookie from scripts.")
                                     .defaultsTo("true"))
                     .checkedBy(CookieSchema::contradiction),
-            "Name and attributes of the cookie that sticky sets.");
+            "Name and attributes of the cookie used for sticky sessions.");
 
     private CookieSchema() {}
 

@@ -137,14 +137,14 @@ final class DirectoryScan {
     private ConfigProblem missing(Listing listing) {
         return problem(
                 listing.identity().isEmpty()
-                        ? "is missing; its applications stay until it is back or Scrimp LB restarts"
-                        : "was replaced by an empty directory, as after an unmount; the applications stay until it contains a"
-                                + " file or Scrimp LB restarts");
+                        ? "is missing; its applications are kept until it reappears or Scrimp LB restarts"
+                        : "was replaced by an empty directory, possibly by an unmount; the applications are"
+                                + " kept until it contains a file or Scrimp LB restarts");
     }
 
     private List<ConfigProblem> withHint(List<ConfigProblem> problems) {
         List<ConfigProblem> all = new ArrayList<>(problems);
-        all.add(problem("its last applications stay until it can be read"));
+        all.add(problem("its applications are kept until it can be read again"));
         return all;
     }
 

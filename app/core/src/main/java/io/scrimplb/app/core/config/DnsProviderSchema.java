@@ -62,21 +62,24 @@ public final class DnsProviderSchema {
     private static final Key<String> KEY_NAME =
             Key.of("key-name", NetworkTypes.EXACT_DOMAIN, "For rfc2136: name of the TSIG key.");
     private static final Key<Algorithm> KEY_ALGORITHM = Key.of(
-                    "key-algorithm", ScalarTypes.choice("algorithm", Algorithm.class), "For rfc2136: its algorithm.")
+                    "key-algorithm",
+                    ScalarTypes.choice("algorithm", Algorithm.class),
+                    "For rfc2136: algorithm of the TSIG key.")
             .defaultsTo("hmac-sha256");
     private static final Key<String> KEY_SECRET =
-            Key.of("key-secret", BASE64, "For rfc2136: its secret.").masked();
+            Key.of("key-secret", BASE64, "For rfc2136: secret of the TSIG key.").masked();
     private static final Key<String> TOKEN = Key.of(
                     "token", BEARER, "For cloudflare, digitalocean and hetzner: the API token.")
             .masked();
     private static final Key<URI> URL = Key.of(
             "url",
             ScalarTypes.URL,
-            "For cloudflare, digitalocean and hetzner: the API. Default: that of the provider.");
+            "For cloudflare, digitalocean and hetzner: URL of the API. Default: the provider's public API.");
     public static final Key<Path> COMMAND = Key.of(
             "command",
             ScalarTypes.FILE,
-            "For command: the program. Is called with the name, A or AAAA, the TTL in seconds, and the addresses.");
+            "For command: the program to run. Its arguments are the record name, A or AAAA, the TTL in"
+                    + " seconds, and the addresses.");
 
     private DnsProviderSchema() {}
 

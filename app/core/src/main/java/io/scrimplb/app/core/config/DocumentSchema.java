@@ -43,9 +43,8 @@ final class DocumentSchema {
         } catch (DateTimeParseException bad) {
             // The same message.
         }
-        throw new BadValueException(
-                "must be a time with its zone, such as 2030-01-31T18:00:00Z or 2030-01-31T19:00:00+01:00, not "
-                        + QuotedText.quote(text));
+        throw new BadValueException("must be a timestamp with a time zone, such as 2030-01-31T18:00:00Z or"
+                + " 2030-01-31T19:00:00+01:00, not " + QuotedText.quote(text));
     });
 
     /** In the form that the status shows, whatever the spelling. */
@@ -53,7 +52,7 @@ final class DocumentSchema {
         var written = NetworkTypes.HOST_PORT.parse(text);
         InetAddress address = IpLiteral.parse(written.host())
                 .orElseThrow(() -> new BadValueException(
-                        "must be an IP address and a port as the status shows them, such as 10.0.0.7:8081, not "
+                        "must be an IP address and a port as shown in the status, such as 10.0.0.7:8081," + " not "
                                 + QuotedText.quote(text)));
         return AddressText.of(new InetSocketAddress(address, written.port()));
     });
@@ -61,7 +60,8 @@ final class DocumentSchema {
     static final Key<AdminState> STATE = Key.of(
                     "state",
                     ScalarTypes.choice("state", AdminState.class),
-                    "draining gives it no new requests; those in flight end. disabled also stops its health checks.")
+                    "draining stops new requests and lets requests in flight finish. disabled also stops"
+                            + " health checks.")
             .defaultsTo("enabled");
     static final Key<Integer> WEIGHT = Key.of(
             "weight",
@@ -70,26 +70,28 @@ final class DocumentSchema {
                     + " announces.");
     static final Key<Map<String, Values>> ENDPOINTS = Key.of(
             "endpoints",
-            new MapType<>("addresses and what applies to them", ENDPOINT_ADDRESS, ObjectType.optional(STATE, WEIGHT)),
+            new MapType<>("addresses and their settings", ENDPOINT_ADDRESS, ObjectType.optional(STATE, WEIGHT)),
             "Endpoints by address, such as 10.0.0.7:8081.");
     static final Key<String> MESSAGE =
-            Key.of("message", ScalarTypes.TEXT, "One sentence for the people who use the application.");
-    static final Key<Instant> UNTIL =
-            Key.of("until", TIME, "When the maintenance ends by itself. Default: when somebody removes this object.");
+            Key.of("message", ScalarTypes.TEXT, "Short message shown to the application's users.");
+    static final Key<Instant> UNTIL = Key.of(
+            "until",
+            TIME,
+            "Time at which maintenance ends automatically. Default: it lasts until this object is removed.");
     static final Key<List<AddressRange>> ALLOW = Key.of(
             "allow",
             new ListType<>("networks", NetworkTypes.NETWORK),
-            "Networks and addresses of the clients that may use the application meanwhile.");
+            "Networks and addresses of the clients that may use the application during maintenance.");
     static final Key<Values> MAINTENANCE = Key.of(
             "maintenance",
             ObjectType.optional(MESSAGE, UNTIL, ALLOW),
-            "Closes the application. Clients get 503 and the message.");
+            "Puts the application into maintenance mode. Clients get 503 with the message.");
 
     static final Key<ApplicationOwner> OWNER = Key.of(
             "owner",
             new ScalarType<>("domain, :port or domain:port", ApplicationOwner::parse),
-            "Gives this name, with all its settings, to the tenant that offers it there, such as blog.example.com."
-                    + " Default: only the operator's machines have it.");
+            "Assigns this application name and its settings to the tenant that serves the given domain or"
+                    + " port, such as blog.example.com. Default: the name belongs to the operator's machines.");
 
     private static final ObjectType APPLICATION = application();
     private static final ObjectType STATIC_BACKEND =

@@ -60,8 +60,9 @@ public final class FilterSchema {
             }
             return text;
         }
-        throw new BadValueException("must be 1 to 4096 visible characters of ASCII without spaces around them, not "
-                + QuotedText.quote(text));
+        throw new BadValueException(
+                "must be 1 to 4096 printable ASCII characters without leading or trailing spaces, not "
+                        + QuotedText.quote(text));
     });
 
     /** Gives the name of a header, or an empty text for the client's address. */
@@ -89,17 +90,16 @@ public final class FilterSchema {
     static final Key<String> COUNTED = Key.of(
                     "key",
                     COUNTED_BY,
-                    "What tells clients apart: their address, or a header such as header:X-Api-Key. Requests without"
-                            + " the header count for their address.")
+                    "How clients are identified: by address, or by a header such as header:X-Api-Key."
+                            + " Requests without the header are counted by address.")
             .defaultsTo(CLIENT);
     static final Key<Values> RATE_LIMIT = Key.of(
             "rate-limit",
             ObjectType.optional(REQUESTS, PER, BURST, COUNTED),
-            "Limits the rate of requests of each client. More get 429. All load balancers count together.");
+            "Limits the request rate of each client. Requests over the limit get 429. The limit is shared"
+                    + " by all load balancers.");
     static final Key<Long> BODY_BYTES = Key.of(
-            "body-bytes",
-            ScalarTypes.size(1, 1L << 40),
-            "Maximum size of a request without its header. Larger ones get 413.");
+            "body-bytes", ScalarTypes.size(1, 1L << 40), "Maximum size of a request body. Larger requests get 413.");
 
     /** {@code all}, {@code errors}, {@code off}, or a share of the requests that did not fail. */
     private static final ScalarType<FilterSpec> LOGGED =
@@ -119,8 +119,8 @@ public final class FilterSchema {
     static final Key<FilterSpec> LOG_REQUESTS = Key.of(
             "log-requests",
             LOGGED,
-            "Requests for the access log, if it is on. errors logs those that failed, and a percentage also this share"
-                    + " of the others.");
+            "Which requests are written to the access log, if it is enabled. errors logs only failed"
+                    + " requests. A percentage logs failed requests plus that share of the rest.");
     static final Key<Boolean> TRACE = Key.of(
             "traceparent",
             ScalarTypes.BOOLEAN,
@@ -129,35 +129,41 @@ public final class FilterSchema {
     static final Key<List<List<AddressRange>>> ALLOW = Key.of(
                     "allow",
                     new ListType<>("networks", ProxyNetworks.TYPE),
-                    "Networks and addresses of the clients that may use the application, or private. Others get 403; with protocol tcp or tls their connections are closed, with udp their datagrams are dropped.")
+                    "Networks and addresses of the clients that may use the application, or private. Other"
+                            + " clients get 403. With protocol tcp or tls their connections are closed, and with udp"
+                            + " their datagrams are dropped.")
             .protective();
     static final Key<List<List<AddressRange>>> DENY = Key.of(
                     "deny",
                     new ListType<>("networks", ProxyNetworks.TYPE),
-                    "Networks and addresses of the clients that may not use the application, even if allow has them.")
+                    "Networks and addresses of the clients that may not use the application, even if they"
+                            + " are listed in allow.")
             .protective();
     private static final MapType<String> HEADER_VALUES = new MapType<>("names and values", HEADER_NAME, VALUE);
     static final Key<Map<String, String>> SET = Key.of(
             "set",
             HEADER_VALUES,
-            "Headers to set. They replace those with the same name. Values may contain {client}, {host}, {path} and {query}.");
+            "Headers to set. They replace existing headers with the same name. Values may contain"
+                    + " {client}, {host}, {path} and {query}.");
     static final Key<Map<String, String>> ADD =
-            Key.of("add", HEADER_VALUES, "Headers to add to those with the same name.");
+            Key.of("add", HEADER_VALUES, "Headers to add, keeping existing headers with the same name.");
     static final Key<List<String>> REMOVE =
             Key.of("remove", new ListType<>("header names", HEADER_NAME), "Headers to remove.");
     static final Key<Values> REQUEST = Key.of(
-            "request", ObjectType.optional(SET, ADD, REMOVE), "Changes to the request that the application gets.");
+            "request",
+            ObjectType.optional(SET, ADD, REMOVE),
+            "Changes to the request headers sent to the application.");
     static final Key<Values> RESPONSE = Key.of(
             "response",
             ObjectType.optional(SET, ADD, REMOVE),
-            "Changes to responses, also to the errors of the load balancer.");
+            "Changes to response headers, including those of the load balancer's own error responses.");
     static final Key<Values> HEADERS = Key.of("headers", ObjectType.optional(REQUEST, RESPONSE), "Changes headers.");
 
     static final Key<Boolean> COMPRESS = Key.of(
             "compress",
             ScalarTypes.BOOLEAN,
-            "Compresses text, JSON and the like with zstd or gzip. An entry with false keeps responses uncompressed,"
-                    + " wherever it stands.");
+            "Compresses text, JSON and similar content with zstd or gzip. An entry set to false disables"
+                    + " compression, regardless of its position in the list.");
 
     /** The kinds of filters. A new kind needs its key here, and a line in {@link #filters}. */
     private static final List<Key<?>> KINDS = List.of(
@@ -197,7 +203,7 @@ public final class FilterSchema {
                     "names of filters",
                     ScalarTypes.choice(
                             "filter", new TreeMap<>(KINDS.stream().collect(Collectors.toMap(Key::name, Key::name))))),
-            "Filters that no longer apply, of those that this document adds to.");
+            "Inherited filters that this document turns off.");
 
     private FilterSchema() {}
 

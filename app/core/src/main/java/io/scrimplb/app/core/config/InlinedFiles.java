@@ -34,7 +34,7 @@ final class InlinedFiles {
     private static final String WITHOUT_PAGE = "; until then, clients get the default page";
 
     private enum Kind {
-        PAGE("page", "an HTML file of at most 60 kB", "is not HTML, which begins with <"),
+        PAGE("page", "an HTML file of at most 60 kB", "is not HTML (it must begin with <)"),
         AUTHORITIES("authority", "a PEM file with its certificate", "has no certificate in PEM format");
 
         private final String noun;
@@ -152,7 +152,7 @@ final class InlinedFiles {
             chars += content.length();
             if (directory.isPresent() && chars > MAX_CHARS_OF_DIRECTORY_FILE) {
                 throw new BadValueException(
-                        "is beyond the 1 MiB of pages and certificates that a backend can announce; shorten them");
+                        "exceeds the 1 MiB of pages and certificates that a backend can announce; shorten" + " them");
             }
             return Optional.of(Scalar.of(written.origin(), content));
         } catch (BadValueException bad) {
@@ -184,8 +184,8 @@ final class InlinedFiles {
         String name = QuotedText.quote(written.text());
         if (directory.isPresent()) {
             // Always the same message, so that it does not reveal which files exist elsewhere.
-            throw new BadValueException(name + " is no usable " + kind.noun + "; put " + kind.wanted + " into "
-                    + QuotedText.printable(directory.get().toString()) + ", and name that one");
+            throw new BadValueException(name + " is not a usable " + kind.noun + "; put " + kind.wanted + " into "
+                    + QuotedText.printable(directory.get().toString()) + ", and refer to that file");
         }
         throw new BadValueException(
                 faults.isEmpty()

@@ -22,7 +22,7 @@ final class LastValidFiles {
         this.files = files;
         this.file = files.file(
                 directory.path().startsWith(files.path("")) ? "added-files.json" : "application-files.json",
-                "an application whose file has a mistake is gone after a restart");
+                "an application whose file is invalid will not be served after a restart");
     }
 
     /** The texts by the path of their file. Blocks. */

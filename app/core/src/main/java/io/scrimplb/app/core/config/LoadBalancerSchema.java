@@ -36,7 +36,7 @@ final class LoadBalancerSchema {
     static final Key<Duration> PUSH_JITTER = Key.of(
                     "push-jitter",
                     ScalarTypes.duration(Duration.ZERO, DAY),
-                    "Each period is longer or shorter by a random time of at most this.")
+                    "Maximum random time added to or subtracted from each period.")
             .alias("jitter")
             .defaultsTo("5s");
     static final Key<String> GENERATOR = ignored("generator");
@@ -62,8 +62,9 @@ final class LoadBalancerSchema {
     static final Key<String> TRANSPORT = Key.of(
                     "transport",
                     ScalarTypes.choice("transport", transports()),
-                    "How the load balancer does network I/O. auto uses epoll if the system has it, else nio."
-                            + " io_uring is accepted for old configuration files and means auto. A change needs a restart.")
+                    "How the load balancer does network I/O. auto uses epoll if the system has it,"
+                            + " otherwise nio. io_uring is accepted for old configuration files and means auto."
+                            + " Changing it requires a restart.")
             .defaultsTo("auto");
     static final Key<List<List<AddressRange>>> TRUSTED_PROXIES = Key.of(
             "trusted-proxies",
@@ -73,9 +74,9 @@ final class LoadBalancerSchema {
     static final Key<List<List<AddressRange>>> IDENTITY_PROXIES = Key.of(
             "identity-proxies",
             new ListType<>("networks and presets", ProxyNetworks.TYPE),
-            "Networks of the proxies in front that log users in. Only they may send headers such as Remote-User and"
-                    + " X-Original-URL, so they must remove these from the requests of their own clients, which a CDN"
-                    + " does not do. They also count as trusted-proxies.");
+            "Networks of authenticating proxies in front of this load balancer. Only these proxies may"
+                    + " send headers such as Remote-User and X-Original-URL, so they must strip those headers from"
+                    + " client requests, which a CDN does not do. They also count as trusted-proxies.");
 
     private static final ScalarType<HostPort> STATIC_ADDRESS = new ScalarType<>("host:port", text -> {
         if (text.startsWith(LocalTargetSchema.UNIX + "/")) {
@@ -87,7 +88,8 @@ final class LoadBalancerSchema {
     static final Key<List<HostPort>> ADDRESSES = Key.of(
             "addresses",
             new ListType<>("host:port", STATIC_ADDRESS),
-            "Addresses of the application. Host names are looked up again every few seconds. Required, unless it has files or address, or a filter responds to all requests.");
+            "Addresses of the application. Host names are looked up again every few seconds. Required,"
+                    + " unless files or address is set, or a filter responds to all requests.");
     /** The other keys of a static backend are in {@link ApplicationSchema}. */
     static final Key<List<Values>> STATIC_BACKENDS = Key.of(
             "static-backends",
@@ -95,7 +97,7 @@ final class LoadBalancerSchema {
                     "static backends",
                     ApplicationSchema.withCommon(
                             ApplicationSchema.NAME, ADDRESSES, LocalTargetSchema.SOCKET, LocalTargetSchema.FILES)),
-            "Applications on machines where no 'scrimp backend' runs.");
+            "Applications on machines that do not run 'scrimp backend'.");
 
     static final Key<Values> LIMITS = Key.of(
             "limits",
@@ -103,8 +105,8 @@ final class LoadBalancerSchema {
                     Key.of(
                                     "header-bytes",
                                     ScalarTypes.size(1024, 256 * 1024),
-                                    "Maximum size of the header of a request or response. If a request's is larger, the client gets"
-                                            + " 431.")
+                                    "Maximum size of the header of a request or response. A request with a"
+                                            + " larger header gets 431.")
                             .defaultsTo("32k"),
                     Key.of(
                                     "header-count",
@@ -114,28 +116,34 @@ final class LoadBalancerSchema {
                     Key.of(
                                     "connections",
                                     ScalarTypes.integer(1, 10_000_000),
-                                    "Maximum number of client connections, over all ports. Further ones are closed at once.")
+                                    "Maximum number of client connections across all ports. Additional"
+                                            + " connections are closed immediately.")
                             .defaultsTo("20000"),
                     Key.of(
                                     "connections-per-client",
                                     ScalarTypes.integer(1, 1_000_000),
-                                    "Maximum number of connections from one IPv4 address, or from one IPv6 network of 64 bits. Further"
-                                            + " ones are closed at once. Does not apply to trusted-proxies.")
+                                    "Maximum number of connections from one IPv4 address or IPv6 /64"
+                                            + " network. Additional connections are closed immediately. Does not"
+                                            + " apply to trusted-proxies.")
                             .defaultsTo("5000"),
                     Key.of(
                                     "min-data-rate",
                                     ScalarTypes.size(0, 1_000_000),
-                                    "Bytes per second that a client must send of an upload, or take of a response. Slower ones are"
-                                            + " disconnected. Pauses of the application do not count. 0 turns this off.")
+                                    "Minimum rate, in bytes per second, at which a client must send an"
+                                            + " upload or read a response. Slower clients are disconnected. Time"
+                                            + " spent waiting for the application does not count. 0 disables the"
+                                            + " limit.")
                             .defaultsTo("100"),
                     Key.of(
                                     "memory",
                                     ScalarTypes.sizeOrAuto(MIN_MEMORY_BYTES, MAX_MEMORY_BYTES),
-                                    "Memory for the whole process. A running JVM cannot change its limits, so start it with the options"
-                                            + " that 'scrimp jvm-options lb' prints. auto: a quarter of the machine or container, at least"
-                                            + " 128m or half of it, at most 1g.")
+                                    "Memory limit for the whole process. A running JVM cannot change its"
+                                            + " limits, so start it with the options that 'scrimp jvm-options lb'"
+                                            + " prints. auto uses a quarter of the machine's or container's memory,"
+                                            + " but at most 1g, and at least 128m (or half of the memory, if that is"
+                                            + " less).")
                             .defaultsTo("auto")),
-            "Limits on what clients can use.");
+            "Limits on the resources that clients can use.");
 
     static final Key<Values> TIMEOUTS = Key.of(
             "timeouts",
@@ -202,7 +210,7 @@ final class LoadBalancerSchema {
     }
 
     private static Key<String> ignored(String name) {
-        return Key.of(name, ScalarTypes.IGNORED, "Ignored. Old configuration files have it.");
+        return Key.of(name, ScalarTypes.IGNORED, "Ignored. Accepted for compatibility with old configuration files.");
     }
 
     static LoadBalancerConfig toConfig(Values root, List<Record> sections) {

@@ -60,37 +60,44 @@ final class LocalTargetSchema {
     });
 
     static final Key<Path> DIR = Key.of(
-                    "dir", DIRECTORY, "Directory to serve. Links that lead out of it are not followed.")
+                    "dir", DIRECTORY, "Directory to serve. Symbolic links that point outside it are not followed.")
             .mandatory();
     static final Key<List<String>> INDEX = Key.of(
                     "index",
                     new ListType<>("file names", FILE_NAME),
-                    "Files that answer for their directory, in the order of trying. Scripts count only with php.")
+                    "Index files to try, in order, when a directory is requested. Scripts are used only if"
+                            + " php is set.")
             .defaultsTo("index.php,index.html");
     static final Key<String> FALLBACK = Key.of(
             "fallback",
             FILE_PATH,
-            "File that answers for paths that do not exist, such as /index.html or /index.php. Default: they get 404.");
+            "File to serve for paths that do not exist, such as /index.html or /index.php. Default: such"
+                    + " paths get 404.");
     static final Key<Boolean> LISTING = Key.of(
                     "listing", ScalarTypes.BOOLEAN, "Lists the files of a directory that has no index file.")
             .defaultsTo("false");
     static final Key<SocketAddress> PHP = Key.of(
-            "php", SOCKET_OR_HOST, "Address of php-fpm, which runs the files that end in .php. Default: they get 404.");
+            "php",
+            SOCKET_OR_HOST,
+            "Address of php-fpm, which runs the files that end in .php. Default: requests for such files"
+                    + " get 404.");
 
     static final Key<Values> FILES = Key.of(
             "files",
             ObjectType.withShorthand(DIR, INDEX, FALLBACK, LISTING, PHP),
-            "Serves a directory of this machine, in place of a port. See [Files, PHP and Unix sockets](../how-to/static-files.md).");
+            "Serves a directory on this machine instead of forwarding to a port. See [Files, PHP and Unix"
+                    + " sockets](../how-to/static-files.md).");
     static final Key<List<SocketAddress>> ADDRESS = Key.of(
             "address",
             new ListType<>("addresses", SOCKET_OR_HOST),
-            "Where the application listens, in place of a port: HOST:PORT or unix:PATH. Each address of a list is one endpoint. This machine looks up host names, and follows them.");
+            "Where the application listens, instead of a port: HOST:PORT or unix:PATH. Each address in a"
+                    + " list is one endpoint. Host names are resolved on this machine, and DNS changes are picked up.");
 
     /** The same key of a static backend, whose hosts are in {@code addresses}. */
     static final Key<Path> SOCKET = Key.of(
             "address",
             new ScalarType<>("unix:PATH", LocalTargetSchema::socket),
-            "Unix socket of this machine on which the application listens, in place of a port.");
+            "Unix socket of this machine on which the application listens, instead of a port.");
 
     private LocalTargetSchema() {}
 
@@ -104,13 +111,14 @@ final class LocalTargetSchema {
 
     static Path socket(String text) throws BadValueException {
         if (!text.startsWith(UNIX + "/")) {
-            throw new BadValueException("must be unix: and the whole path of a socket, such as unix:/run/app.sock, not "
-                    + QuotedText.quote(text));
+            throw new BadValueException(
+                    "must be unix: followed by the absolute path of a socket, such as unix:/run/app.sock, not "
+                            + QuotedText.quote(text));
         }
         Path path = absolute(text.substring(UNIX.length()));
         if (path.toString().getBytes(UTF_8).length > MAX_SOCKET_BYTES) {
-            throw new BadValueException("is longer than the " + MAX_SOCKET_BYTES + " bytes that the path of a socket"
-                    + " can have; move the socket");
+            throw new BadValueException(
+                    "exceeds the limit of " + MAX_SOCKET_BYTES + " bytes for a socket path; move the socket");
         }
         return path;
     }
@@ -134,12 +142,12 @@ final class LocalTargetSchema {
                     application,
                     places.get(1),
                     "cannot be set together with " + places.get(0).name()
-                            + "; remove one of the two, or make two applications with different paths");
+                            + "; remove one of the two, or define two applications with different paths");
         }
         if (application.has(ADDRESS)
                 && application.is(
                         ADDRESS, all -> all.isEmpty() || Set.copyOf(all).size() < all.size())) {
-            problems.add(application, ADDRESS, "must have at least one address, and none twice");
+            problems.add(application, ADDRESS, "must contain at least one address, without duplicates");
         }
         boolean unix = application.find(SOCKET).isPresent()
                 || application.is(ADDRESS, all -> all.stream().anyMatch(UnixDomainSocketAddress.class::isInstance));
@@ -151,10 +159,11 @@ final class LocalTargetSchema {
         }
         if (application.has(FILES)) {
             if (application.is(ApplicationSchema.PROTOCOL, protocol -> protocol != ApplicationProtocol.HTTP)) {
-                problems.add(application, ApplicationSchema.PROTOCOL, "must be http with files; remove it");
+                problems.add(application, ApplicationSchema.PROTOCOL, "must be http when 'files' is set; remove it");
             }
             if (application.has(ApplicationSchema.PROXY_PROTOCOL)) {
-                problems.add(application, ApplicationSchema.PROXY_PROTOCOL, "does not work with files; remove it");
+                problems.add(
+                        application, ApplicationSchema.PROXY_PROTOCOL, "cannot be combined with 'files'; remove it");
             }
         }
     }
@@ -175,8 +184,8 @@ final class LocalTargetSchema {
                 problems.add(
                         files,
                         PHP,
-                        "is a port, which a file in application-config-dir cannot name; use a socket within allowed-dirs, or move the"
-                                + " application to the configuration file");
+                        "is a port, which is not allowed in application-config-dir; use a socket within"
+                                + " allowed-dirs, or move the application to the configuration file");
             }
         });
     }

@@ -31,10 +31,9 @@ public final class PemTypes {
         try (InputStream in = Files.newInputStream(file)) {
             String pem = Pem.of(CertificateChains.read(in.readNBytes(Pem.MAX_BYTES + 1)));
             if (pem.length() > WireLimits.CA_CHARS) {
-                throw new BadValueException(
-                        QuotedText.quote(text) + " has more than "
-                                + WireLimits.CA_CHARS / 1024
-                                + " KiB of certificates; use a file with only the authority that signed the application's certificate");
+                throw new BadValueException(QuotedText.quote(text) + " has more than " + WireLimits.CA_CHARS / 1024
+                        + " KiB of certificates; use a file with only the CA that signed the application's"
+                        + " certificate");
             }
             return new Authorities(file, pem);
         } catch (IOException failed) {
@@ -80,7 +79,8 @@ public final class PemTypes {
             }
         } catch (PemException bad) {
             throw new BadValueException(
-                    "must be certificates in PEM format, from -----BEGIN CERTIFICATE----- on, but " + bad.getMessage());
+                    "must be certificates in PEM format, starting with -----BEGIN CERTIFICATE-----, but "
+                            + bad.getMessage());
         }
         throw new BadValueException("has more than " + WireLimits.CA_CHARS / 1024 + " KiB of certificates");
     });
@@ -88,13 +88,14 @@ public final class PemTypes {
     /** In configuration files, {@link InlinedFiles} has replaced the name of a file before. No message shows the text. */
     static final ScalarType<List<X509Certificate>> CLIENT_AUTHORITIES = new ScalarType<>("PEM file", text -> {
         if (text.contains("PRIVATE KEY-----")) {
-            throw new BadValueException("has a private key, which others would get; leave only the certificates");
+            throw new BadValueException(
+                    "contains a private key, which would be sent to other machines; keep only the certificates");
         }
         try {
             return CertificateChains.authorities(text);
         } catch (PemException bad) {
-            throw new BadValueException("must be the certificates themselves, but " + bad.getMessage()
-                    + "; only a configuration file can name a file");
+            throw new BadValueException("must be inline PEM certificates, but " + bad.getMessage()
+                    + "; a file name is allowed only in a configuration file");
         }
     });
 

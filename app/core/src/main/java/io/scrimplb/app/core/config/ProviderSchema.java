@@ -30,18 +30,19 @@ public final class ProviderSchema {
             new ListType<>("host:port", NetworkTypes.HOST_OPTIONAL_PORT),
             "Addresses of several load balancers. Use either this or ip.");
     static final Key<Path> PATH = Key.of(
-                    "path", ScalarTypes.FILE, "File in a shared folder, or the folder. The addresses are stored there.")
+                    "path", ScalarTypes.FILE, "Shared folder, or a file in it, where the addresses are stored.")
             .mandatory();
     static final Key<String> BUCKET =
             Key.of("bucket", ScalarTypes.TEXT, "Name of the bucket.").mandatory();
     static final Key<String> REGION = Key.of(
             "region",
             ScalarTypes.TEXT,
-            "Region of the bucket. Default: $AWS_REGION, else $AWS_DEFAULT_REGION, else us-east-1 if endpoint is set.");
+            "Region of the bucket. Default: $AWS_REGION, otherwise $AWS_DEFAULT_REGION, otherwise"
+                    + " us-east-1 if endpoint is set.");
     static final Key<String> KEY =
             Key.of("key", ScalarTypes.TEXT, "Name of the object that stores the addresses. Default: scrimplb.");
     static final Key<URI> ENDPOINT =
-            Key.of("endpoint", ScalarTypes.URL, "URL of another store with the S3 API. Default: Amazon S3.");
+            Key.of("endpoint", ScalarTypes.URL, "URL of an S3-compatible service. Default: Amazon S3.");
     static final Key<Boolean> PATH_STYLE = Key.of(
             "path-style",
             ScalarTypes.BOOLEAN,
@@ -58,8 +59,8 @@ public final class ProviderSchema {
     static final Key<String> NAME = Key.of(
                     "name",
                     ScalarTypes.TEXT,
-                    "DNS name of the load balancers. SRV records of _scrimp._tcp.NAME are used if there are any,"
-                            + " else the addresses of the name.")
+                    "DNS name of the load balancers. SRV records of _scrimp._tcp.NAME are used if there"
+                            + " are any, otherwise the addresses of the name.")
             .mandatory();
 
     private static final Map<String, ObjectType> BY_PROVIDER = byProvider();

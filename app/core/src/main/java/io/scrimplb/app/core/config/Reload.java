@@ -69,7 +69,7 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
             return new Reload(false, lines(e.problems()), List.of());
         } catch (RuntimeException e) {
             log.error("not reloaded, please report this: {}", e.toString());
-            return new Reload(false, List.of("the program has a fault, please report this: " + e), List.of());
+            return new Reload(false, List.of("internal error, please report this: " + e), List.of());
         }
     }
 

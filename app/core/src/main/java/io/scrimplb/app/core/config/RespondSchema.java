@@ -44,30 +44,32 @@ final class RespondSchema {
         if (text.length() <= ScalarTypes.MAX_TEXT_CHARACTERS) {
             return text;
         }
-        throw new BadValueException(
-                "has more than " + ScalarTypes.MAX_TEXT_CHARACTERS + " characters; serve it with files");
+        throw new BadValueException("has more than " + ScalarTypes.MAX_TEXT_CHARACTERS
+                + " characters; use 'files' to serve it from a file");
     });
 
-    private static final Key<Integer> STATUS =
-            Key.of("status", ScalarTypes.integer(200, 599), "Status code. Default: 302 with a location, else 200.");
+    private static final Key<Integer> STATUS = Key.of(
+            "status", ScalarTypes.integer(200, 599), "Status code. Default: 302 with a location, otherwise 200.");
     private static final Key<String> LOCATION =
-            Key.of("location", URL, "Where a redirect leads. May contain {host}, {path}, {query} and {client}.");
+            Key.of("location", URL, "Target URL of a redirect. May contain {host}, {path}, {query} and {client}.");
     private static final Key<String> TYPE =
             Key.of("type", MEDIA_TYPE, "Media type of the body.").defaultsTo(RespondSpec.PLAIN_TEXT);
-    private static final Key<String> BODY = Key.of("body", TEXT, "Text of the answer. Empty by default.");
+    private static final Key<String> BODY = Key.of("body", TEXT, "Body of the response. Empty by default.");
 
     static final Key<Values> RESPOND = Key.of(
                     "respond",
                     ObjectType.withShorthand(STATUS, LOCATION, TYPE, BODY).checkedBy(RespondSchema::fault),
-                    "Answers in place of the application, after all other filters: a redirect, a fixed text or a refusal.")
+                    "Sends a redirect, a fixed text or an error instead of forwarding the request. Runs"
+                            + " after all other filters.")
             .protective();
 
     private static final Key<String> PATH = Key.of(
             "path",
             ScalarTypes.PATH_PREFIX,
-            "Replaces the prefix that fitted: that in when, else that in the application's paths. / removes it.");
+            "Replacement for the matched path prefix, which comes from the 'when' condition or else from"
+                    + " the application's paths. Use / to strip the prefix.");
     private static final Key<String> HOST =
-            Key.of("host", NetworkTypes.HOST_HEADER, "Host header that the application gets; may have a port.");
+            Key.of("host", NetworkTypes.HOST_HEADER, "Host header sent to the application. It may include a port.");
 
     static final Key<Values> REWRITE = Key.of(
             "rewrite",
@@ -75,7 +77,8 @@ final class RespondSchema {
                     .checkedBy(values -> values.has(PATH) || values.has(HOST)
                             ? Optional.empty()
                             : Optional.of("is empty; add path or host")),
-            "Changes the path or host that the application gets, and maps its redirects and cookies back.");
+            "Rewrites the path or host sent to the application, and reverses the change in its redirects"
+                    + " and cookies.");
 
     private RespondSchema() {}
 
@@ -91,7 +94,7 @@ final class RespondSchema {
                             : "the status " + status + " is a redirect; add a location");
         }
         return respond.has(BODY) && (status == 204 || status == 205 || status == 304)
-                ? Optional.of("the status " + status + " has no body; remove it, or use 200")
+                ? Optional.of("a response with status " + status + " cannot have a body; remove the body, or use 200")
                 : Optional.empty();
     }
 

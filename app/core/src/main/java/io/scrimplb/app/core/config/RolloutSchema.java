@@ -38,12 +38,13 @@ final class RolloutSchema {
     static final Key<List<String>> COMPATIBLE_WITH = Key.of(
             "compatible-with",
             new ListType<>("versions and ranges", RANGE),
-            "Further versions beside which this one may serve, such as 2.3.x. At most 8 entries.");
+            "Additional versions that may serve alongside this version, such as 2.3.x. At most 8 entries.");
 
     static final Key<List<Integer>> STEPS = Key.of(
                     "steps",
                     new ListType<>("percentages", ScalarTypes.PERCENT),
-                    "Shares of the clients for the new version, one after the other. After the last one it is promoted.")
+                    "Share of the clients that the new version gets at each step. It is promoted after the"
+                            + " last step.")
             .defaultsTo("5%,25%,50%,100%");
 
     static final Key<Values> AUTOMATIC = Key.of(
@@ -53,22 +54,24 @@ final class RolloutSchema {
                     Key.of(
                                     "step-time",
                                     ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofDays(7)),
-                                    "Least duration of a step.")
+                                    "Minimum duration of a step.")
                             .defaultsTo("2m"),
                     Key.of(
                                     "min-requests",
                                     ScalarTypes.integer(10, 1_000_000),
-                                    "Least number of requests that each of the two versions must have had before the next step.")
+                                    "Minimum number of requests that each version must receive before the next step.")
                             .defaultsTo("100"),
                     Key.of(
                                     "max-extra-errors",
                                     ScalarTypes.PERCENT,
-                                    "Percentage points by which the new version's share of failed requests may be higher.")
+                                    "Percentage points by which the new version's error rate may exceed"
+                                            + " that of the current version.")
                             .defaultsTo("2%"),
                     Key.of(
                                     "max-extra-latency",
                                     ScalarTypes.percent(999),
-                                    "How much longer the new version's median response time may be.")
+                                    "How much the new version's median response time may exceed that of"
+                                            + " the current version.")
                             .defaultsTo("50%")),
             "Promotes a new compatible version step by step, or rolls it back. Replaces canary. {} turns it on with the"
                     + " defaults. Off by default.");
@@ -79,13 +82,14 @@ final class RolloutSchema {
                     Key.of(
                                     "gate",
                                     ScalarTypes.BOOLEAN,
-                                    "Lets a version wait that is not compatible with the one that serves.")
+                                    "Puts a version on hold if it is incompatible with the serving version.")
                             .defaultsTo("true"),
                     Key.of(
                                     "prefer",
                                     ScalarTypes.choice("preference", RolloutSettings.Prefer.class),
-                                    "Which of the compatible versions gets the requests. The others take those that it cannot. No effect with"
-                                            + " canary or automatic.")
+                                    "Which of the compatible versions gets the requests. The other"
+                                            + " versions get only the requests that it cannot take. Has no effect"
+                                            + " with canary or automatic.")
                             .defaultsTo("none"),
                     Key.of(
                             "canary",
@@ -94,12 +98,14 @@ final class RolloutSchema {
                     Key.of(
                                     "canary-key",
                                     BalanceSchema.HASH_KEY_TYPE,
-                                    "Requests with the same value get the same version. Without the value, the client's address counts.")
+                                    "Requests with the same value get the same version. If the value is"
+                                            + " missing, the client's address is used.")
                             .defaultsTo("client"),
                     Key.of(
                             "pin",
                             PIN_TYPE,
-                            "Lets any client name the version that it wants, even one that waits. Off by default."),
+                            "Lets any client request a specific version, even one that is on hold. Off by"
+                                    + " default."),
                     AUTOMATIC),
             "How a new version gets requests. See [Versions](../how-to/versions.md).");
 
@@ -117,6 +123,6 @@ final class RolloutSchema {
         return valid
                 ? Optional.empty()
                 : Optional.of("must be 1 to " + RolloutSettings.Automatic.MAX_STEPS
-                        + " growing shares that begin between 1% and 99%, such as 5%, 25%, 100%");
+                        + " increasing percentages, the first between 1% and 99%, such as 5%, 25%, 100%");
     }
 }

@@ -55,10 +55,7 @@ public final class SavedFlags {
             merge(editor, JsonPointer.empty(), flags);
             after = editor.text();
         } catch (UneditableException e) {
-            throw problem(
-                    wholeFile,
-                    "",
-                    "cannot be changed, because " + e.getMessage() + "; write the settings into it yourself");
+            throw problem(wholeFile, "", "cannot be changed, because " + e.getMessage() + "; edit the file manually");
         }
         if (after.equals(before)) {
             checkNotOverridden(wanted, withoutFlags(loader, request, file));

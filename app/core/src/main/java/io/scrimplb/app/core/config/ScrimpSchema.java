@@ -32,9 +32,9 @@ public final class ScrimpSchema {
     static final Key<InetAddress> BIND_ADDRESS = Key.of(
             "bind-address",
             NetworkTypes.ADDRESS,
-            "Address on which the cluster port listens. Default: all"
-                    + " addresses. Default in an open cluster: the first private address, else loopback; 0.0.0.0 means the"
-                    + " same, and public addresses are refused.");
+            "Address on which the cluster port listens. Default: all addresses. In an open cluster, both"
+                    + " the default and 0.0.0.0 mean the first private address (or loopback if there is none), and"
+                    + " public addresses are refused.");
     static final Key<Integer> PORT = Key.of(
             "port",
             NetworkTypes.BIND_PORT,
@@ -43,46 +43,46 @@ public final class ScrimpSchema {
                     + " on a backend. If the port is in use, a backend takes the next free one. 0 lets the system"
                     + " choose.");
     static final Key<String> CLUSTER_NAME = Key.of(
-                    "cluster-name",
-                    ScalarTypes.NAME,
-                    "Name of the cluster. Members join only members with the same name.")
+                    "cluster-name", ScalarTypes.NAME, "Name of the cluster. It must be the same on all members.")
             .defaultsTo("scrimp");
     static final Key<String> CLUSTER_SECRET = Key.of(
                     "cluster-secret",
                     SecretChecks.SECRET,
-                    "Secret that all members share. It keeps strangers out and encrypts what members send each"
-                            + " other. Default: the one in state-dir. A load balancer without a provider and without --join makes it"
-                            + " there.")
+                    "Secret shared by all members, used to authenticate them and to encrypt cluster"
+                            + " traffic. Default: the secret stored in state-dir, which a load balancer generates if"
+                            + " it has neither a provider nor --join.")
             .masked();
     static final Key<String> PREVIOUS_CLUSTER_SECRET = Key.of(
                     "previous-cluster-secret",
                     SecretChecks.SECRET,
-                    "The old secret. Set it while you change cluster-secret on one member after the other; both are"
-                            + " then accepted.")
+                    "The previous cluster secret. Set it while you change cluster-secret on one member at"
+                            + " a time, so that both secrets are accepted.")
             .masked();
     static final Key<Boolean> ALLOW_WEAK_SECRET = Key.of(
                     "allow-weak-secret",
                     ScalarTypes.BOOLEAN,
-                    "Accepts a secret that is short or has a pattern. Anyone who reaches the cluster port can then"
-                            + " guess it offline.")
+                    "Accepts a secret that is short or predictable. Anyone who reaches the cluster port"
+                            + " can then guess it offline.")
             .defaultsTo("false");
     static final Key<JoinToken> JOIN_TOKEN = Key.of(
                     "join-token",
                     SecretChecks.JOIN_TOKEN,
-                    "Lets a backend join without the secret, and limits what it may offer. 'scrimp token create'"
-                            + " makes one.")
+                    "Lets a backend join without the secret, and limits what it may offer. Create one with"
+                            + " 'scrimp token create'.")
             .masked();
     static final Key<Invitation> INVITATION = Key.of(
                     "invitation",
                     SecretChecks.INVITATION,
-                    "What 'scrimp invite' has printed for this machine; the same as --join with it. It is used at the first"
-                            + " start, and may stay here. It takes the place of cluster-secret and join-token.")
+                    "Invitation printed by 'scrimp invite', equivalent to passing it to --join. It is used"
+                            + " on the first start and can be left in the file afterwards. It replaces"
+                            + " cluster-secret and join-token.")
             .masked();
     static final Key<InetAddress> ADVERTISE_ADDRESS = Key.of(
             "advertise-address",
             NetworkTypes.ADDRESS,
             "Address at which others reach this member and its applications. Set it behind NAT and in"
-                    + " containers. Default: bind-address, or what resolver finds if that is all addresses.");
+                    + " containers. Default: bind-address, or the address found by resolver if the member listens on"
+                    + " all addresses.");
     static final Key<Integer> ADVERTISE_PORT = Key.of(
                     "advertise-port",
                     NetworkTypes.BIND_PORT,
@@ -100,8 +100,9 @@ public final class ScrimpSchema {
     public static final Key<String> RESOLVER = Key.of(
                     "resolver",
                     NetworkTypes.RESOLVER,
-                    "How this member finds its own address, to publish it and, if it listens on all addresses, to"
-                            + " tell it to others. auto takes the address from which the default route sends.")
+                    "How this member determines its own address, which it publishes and, if it listens on"
+                            + " all addresses, advertises to other members. auto uses the source address of the"
+                            + " default route.")
             .defaultsTo("auto");
     static final Key<Optional<HostPort>> ADMIN_ADDRESS = Key.of(
             "admin-address",
@@ -117,8 +118,8 @@ public final class ScrimpSchema {
     static final Key<Boolean> GENERATE_ADMIN_TOKEN = Key.of(
                     "generate-admin-token",
                     ScalarTypes.BOOLEAN,
-                    "Without an admin-token, makes one and keeps it in the state directory. The units of the Debian"
-                            + " package set this.")
+                    "If admin-token is not set, generates a token and stores it in the state directory."
+                            + " The systemd units of the Debian package enable this.")
             .defaultsTo("false");
     public static final Key<Values> LOAD_BALANCER_CONFIG = Key.of(
             "load-balancer-config",
@@ -128,25 +129,28 @@ public final class ScrimpSchema {
     static final Key<Path> APPLICATION_CONFIG_DIR = Key.of(
             "application-config-dir",
             ScalarTypes.FILE,
-            "Directory with *.yaml, *.yml and *.json files, each with one application or a list of"
-                    + " them. Changes apply without a restart. The files cannot read the environment, and links that"
-                    + " lead out of the directory are not followed.");
+            "Directory with *.yaml, *.yml and *.json files, each with one application or a list of them."
+                    + " Changes apply without a restart. The files cannot read the environment, and symbolic links"
+                    + " that point outside the directory are not followed.");
     static final Key<List<Path>> ALLOWED_DIRS = withPackagedDefault(
             "/srv,/var/www,/run/php",
             Key.of(
                     "allowed-dirs",
                     new ListType<>("directories", LocalTargetSchema.DIRECTORY),
-                    "Directories within which the files of application-config-dir may name directories and Unix sockets. Default: none; in the Debian package and the installed archive, /srv, /var/www and /run/php."));
+                    "Directories under which applications in application-config-dir may serve files or use"
+                            + " Unix sockets. Default: none, except that the Debian package and the installed"
+                            + " archive allow /srv, /var/www and /run/php."));
     static final Key<List<Values>> APPLICATIONS = Key.of(
             "applications",
             new ListType<>("applications", ApplicationSchema.APPLICATION),
-            "Applications of this machine. scrimp reload applies changes.");
+            "Applications on this machine. Run 'scrimp reload' to apply changes.");
     static final Key<Boolean> ONLY_CONTAINERS = Key.of(
                     "only-containers",
                     ScalarTypes.BOOLEAN,
-                    "Makes a backend ignore application-config-dir and applications, because the load balancer on its machine"
-                            + " serves them. It still has its containers, its --app flags and what scrimp add gave it. Load"
-                            + " balancers ignore this key.")
+                    "Makes a backend ignore application-config-dir and applications, because the load"
+                            + " balancer on its machine serves them. The backend still announces its containers and"
+                            + " the applications given to it with --app or scrimp add. Load balancers ignore this"
+                            + " key.")
             .defaultsTo("false");
     static final Key<Duration> BACKEND_DRAIN = Key.of(
                     "drain",
@@ -157,11 +161,12 @@ public final class ScrimpSchema {
     static final Key<TunnelMode> TUNNEL = Key.of(
             "tunnel",
             ScalarTypes.choice("mode", TunnelMode.class),
-            "With on, the backend connects to the load balancers, and requests come back encrypted through these"
-                    + " connections. With auto, a load balancer connects directly instead if that works within a"
-                    + " private network. Needs cluster-secret or join-token. Default: auto with a join-token, or"
-                    + " with a cluster-secret if the backend joins only its own machine and has no bind-address or"
-                    + " advertise-address; else off. For the applications of a load balancer: auto.");
+            "With on, the backend connects to the load balancers, and requests come back encrypted through"
+                    + " these connections. With auto, a load balancer connects directly instead if that works within"
+                    + " a private network. Requires cluster-secret or join-token. The default is auto for a backend"
+                    + " with a join-token, and for a load balancer's own applications. It is also auto for a backend"
+                    + " with a cluster-secret that joins only its own machine and sets neither bind-address nor"
+                    + " advertise-address. Otherwise it is off.");
     static final Key<Values> BACKEND_CONFIG = Key.of(
             "backend-config",
             backendWith(List.of()),

@@ -64,8 +64,8 @@ public final class SecretChecks {
                     .ifPresent(backend -> problems.add(
                             backend,
                             ScrimpSchema.TUNNEL,
-                            "needs cluster-secret or join-token, so that no stranger gets into this machine; 'scrimp"
-                                    + " secret' prints a secret for all members"));
+                            "needs cluster-secret or join-token to prevent unauthorized access to this"
+                                    + " machine; 'scrimp secret' prints a secret for all members"));
         }
         if (!root.has(ScrimpSchema.JOIN_TOKEN) || role.isEmpty()) {
             return;

@@ -75,22 +75,24 @@ final class SettingsSchema {
                     Key.of(
                             "path",
                             PATH_AND_QUERY,
-                            "Path to request. Without one, a check only connects. Not for protocol tcp and tls."),
+                            "Path to request. If it is not set, the check only opens a connection. Not"
+                                    + " available for protocols tcp and tls."),
                     Key.of(
                             "host",
                             NetworkTypes.HOST_HEADER,
-                            "Host header of the request; may have a port. Default: the application's first domain."),
+                            "Host header of the request, optionally with a port. Default: the"
+                                    + " application's first domain."),
                     Key.of(
                                     "expected-status",
                                     new ListType<>("status codes and ranges", STATUS_RANGE),
-                                    "Status codes of a healthy application.")
+                                    "Status codes that count as healthy.")
                             .defaultsTo("200-399"),
                     Key.of("interval", ScalarTypes.duration(SHORTEST_INTERVAL, HOUR), "Time between two checks.")
                             .defaultsTo("5s"),
                     Key.of(
                                     "timeout",
                                     ScalarTypes.duration(Duration.ofMillis(100), Duration.ofMinutes(1)),
-                                    "Time limit of one check.")
+                                    "Timeout for each check.")
                             .defaultsTo("2s"),
                     Key.of(
                                     "up",
@@ -102,12 +104,13 @@ final class SettingsSchema {
                                     ScalarTypes.integer(1, 100),
                                     "Number of failed checks in a row that make an endpoint unhealthy. One refused connection is enough.")
                             .defaultsTo("3")),
-            "Regular checks of every endpoint. {} only connects, every 5 seconds. Not for protocol udp.");
+            "Periodic health checks of every endpoint. An empty object {} tests the connection every 5"
+                    + " seconds. Not available for protocol udp.");
     static final Key<Integer> MAX_EJECTED = Key.of(
                     "max-ejected",
                     ScalarTypes.PERCENT,
-                    "Largest part of an application's endpoints that gets no requests for a while because requests"
-                            + " failed there. 0% turns this off.")
+                    "Maximum share of an application's endpoints that can be temporarily ejected after"
+                            + " failed requests. 0% disables ejection.")
             .defaultsTo("50%");
     static final Key<Optional<Duration>> RETRY_TIMEOUT = Key.of(
             "retry-timeout",
@@ -117,25 +120,27 @@ final class SettingsSchema {
                             ? Optional.empty()
                             : Optional.of(ScalarTypes.duration(Duration.ofMillis(100), HOUR)
                                     .parse(text))),
-            "Time without a response after which a request such as GET, PUT or DELETE goes to another endpoint."
-                    + " It may then run twice. Off unless it is set.");
+            "Time without a response after which a request such as GET, PUT or DELETE is retried on"
+                    + " another endpoint. It may then run twice. Off by default.");
     static final Key<Boolean> ALWAYS_REUSE = Key.of(
                     "always-reuse",
                     ScalarTypes.BOOLEAN,
-                    "With false, a request that cannot be repeated, such as a POST, gets a new connection to an http application. It then does not fail if the application stops without a drain. False for containers.")
+                    "If false, a request that cannot be retried, such as a POST, always uses a new"
+                            + " connection to an http application, so that it does not fail if the application stops"
+                            + " without draining. It is false for containers.")
             .defaultsTo("true");
     static final Key<Boolean> REUSE_CONNECTIONS = Key.of(
                     "reuse-connections",
                     ScalarTypes.BOOLEAN,
-                    "With false, each HTTP/1.1 connection to the application serves one request. This is slower, but"
-                            + " protects clients from an application that sends more than its Content-Length, or"
-                            + " does not read the bodies of requests. NTLM logins then fail.")
+                    "If false, each HTTP/1.1 connection to the application serves one request. This is"
+                            + " slower, but protects clients from an application that sends more than its"
+                            + " Content-Length, or does not read the bodies of requests. NTLM logins then fail.")
             .defaultsTo("true");
     static final Key<Duration> SLOW_START = Key.of(
                     "slow-start",
                     ScalarTypes.duration(Duration.ZERO, HOUR),
-                    "Time in which a new endpoint comes to its full share of the requests, if there are at least two"
-                            + " others. 0s gives it the full share at once.")
+                    "Time over which a new endpoint ramps up to its full share of the requests, if there"
+                            + " are at least two others. 0s gives it the full share at once.")
             .defaultsTo("30s");
     static final Key<Integer> MAX_IN_FLIGHT = Key.of(
             "max-in-flight",
@@ -144,8 +149,8 @@ final class SettingsSchema {
     static final Key<Integer> QUEUE_SIZE = Key.of(
                     "queue-size",
                     ScalarTypes.integer(0, 10_000),
-                    "Maximum number of requests of an application that wait while it has no endpoint, or all are at"
-                            + " max-in-flight. Further ones get 503.")
+                    "Maximum number of requests queued for an application while it has no endpoint, or"
+                            + " while all its endpoints are at max-in-flight. Additional requests get 503.")
             .defaultsTo("100");
     static final Key<Duration> QUEUE_TIMEOUT = Key.of(
                     "queue-timeout",
@@ -156,22 +161,23 @@ final class SettingsSchema {
     static final Key<Boolean> COMPRESS = Key.of(
             FilterSchema.COMPRESS.name(),
             ScalarTypes.BOOLEAN,
-            "Compresses responses with text, JSON and the like with zstd or gzip. Off unless it is set, except for an application with files.");
+            "Compresses text, JSON and similar responses with zstd or gzip. Off by default, except for"
+                    + " applications that serve files.");
 
     static final Key<Boolean> PLAIN_HTTP = Key.of(
             "plain-http",
             ScalarTypes.BOOLEAN,
-            "Serves the application also in clear text, on the port that redirects all others to https. Off unless it"
-                    + " is set.");
+            "Also serves the application over plain HTTP, on the port that otherwise redirects to HTTPS."
+                    + " Off by default.");
 
     /** The only key that an application adds to, instead of replacing it. */
     static final Key<List<Values>> FILTERS =
-            Key.of("filters", FilterSchema.FILTERS, "What happens to the requests of all applications, in this order.");
+            Key.of("filters", FilterSchema.FILTERS, "Filters applied, in order, to the requests of all applications.");
 
     static final Key<List<Values>> OWN_FILTERS = Key.of(
             FILTERS.name(),
             FilterSchema.FILTERS,
-            "What happens to requests, in this order, after the filters of the load balancer.");
+            "Filters applied, in order, to this application's requests after the load balancer's filters.");
 
     /** All settings, in the order of the reference page. */
     static final List<Setting> ALL = List.of(

@@ -184,14 +184,17 @@ public final class SharedConfigReader {
     private static void checkName(String name, Values values, ProblemList found) {
         if (ApplicationRules.isQualifiedName(name)) {
             if (values.find(DocumentSchema.OWNER).isPresent()) {
-                found.add(values.origin(), DocumentSchema.OWNER.name(), "is a part of this name already; remove it");
+                found.add(
+                        values.origin(),
+                        DocumentSchema.OWNER.name(),
+                        "is already part of the document name; remove it");
             }
             return;
         }
         try {
             ScalarTypes.NAME.parse(name);
         } catch (BadValueException bad) {
-            found.add(values.origin(), "", "no application can have this name: " + bad.reason());
+            found.add(values.origin(), "", "invalid application name: " + bad.reason());
         }
     }
 
@@ -206,7 +209,7 @@ public final class SharedConfigReader {
                 .ifPresent(written -> found.add(
                         written.origin(),
                         key.name(),
-                        "is " + QuotedText.quote(written.text()) + ", but the document is called " + name
+                        "is " + QuotedText.quote(written.text()) + ", but the document is named " + name
                                 + "; remove it"));
         Map<String, ConfigNode.Entry> entries = new LinkedHashMap<>(mapping.entries());
         entries.put(key.name(), new ConfigNode.Entry(node.origin(), Scalar.of(node.origin(), name)));

@@ -44,7 +44,8 @@ final class SleepSchema {
     static final Key<List<String>> ALLOWED_UNITS = Key.of(
             "allowed-units",
             new ListType<>("names of services", SERVICE_NAME),
-            "The systemd services that the files of application-config-dir may name in unit. Default: none.");
+            "The systemd services that applications in application-config-dir may use as their unit."
+                    + " Default: none.");
 
     private SleepSchema() {}
 
@@ -61,12 +62,12 @@ final class SleepSchema {
             problems.add(
                     application,
                     SLEEP_AFTER,
-                    "needs unit, the systemd service to stop and start, such as unit: blog.service");
+                    "requires 'unit', the systemd service to stop and start, such as unit: blog.service");
         } else if (application.has(UNIT) && !application.has(SLEEP_AFTER)) {
             problems.add(
                     application,
                     UNIT,
-                    "has no effect without sleep-after; add that, such as sleep-after: 15m, or remove unit");
+                    "has no effect without sleep-after; add a setting such as sleep-after: 15m, or remove" + " 'unit'");
         }
     }
 

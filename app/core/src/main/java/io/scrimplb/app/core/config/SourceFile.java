@@ -67,7 +67,7 @@ public final class SourceFile {
             return "no such file; check the path (relative paths start at the working directory)";
         }
         if (failed instanceof AccessDeniedException) {
-            return "this user may not read it; check its owner and mode";
+            return "is not readable by this user; check its owner and permissions";
         }
         if (Files.isDirectory(file)) {
             return "is a directory, not a file";

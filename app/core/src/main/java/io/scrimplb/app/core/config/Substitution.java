@@ -113,8 +113,8 @@ public final class Substitution {
                     origin,
                     path,
                     QuotedText.quote("${" + name + "}")
-                            + " is not allowed, because this file must not read the environment;"
-                            + " write the value itself, or $${ for the text ${");
+                            + " is not allowed, because this file must not read the environment; write the value"
+                            + " itself, or $${ for a literal ${");
             return "";
         }
         referenced.add(name);
@@ -122,7 +122,7 @@ public final class Substitution {
             failures++;
             String shown = secretPaths.test(path) ? "the text between ${ and }" : QuotedText.quote("${" + name + "}");
             problems.add(
-                    origin, path, shown + " is not the name of an environment variable; write $${ for the text ${");
+                    origin, path, shown + " is not the name of an environment variable; write $${ for a literal ${");
             return "";
         }
         String value = environment.get().get(name);

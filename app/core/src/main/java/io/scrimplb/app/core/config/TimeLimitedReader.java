@@ -35,8 +35,9 @@ public final class TimeLimitedReader {
     /** @throws IOException if the task throws it, or if it takes too long */
     public <T> T read(Callable<T> reading) throws IOException {
         if (!threads.tryAcquire()) {
-            throw new IOException("too many other files block, such as pipes or files on an unreachable network; remove"
-                    + " them and restart");
+            throw new IOException(
+                    "too many other file reads are blocked, for example on pipes or files on an unreachable"
+                            + " network; remove them and restart");
         }
         Future<T> task;
         try {
@@ -54,8 +55,8 @@ public final class TimeLimitedReader {
         try {
             return task.get(limit.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException stuck) {
-            throw new IOException(
-                    "not read within " + limit.toSeconds() + " s; is it a pipe, or on an unreachable network?");
+            throw new IOException("could not be read within " + limit.toSeconds()
+                    + " s; is it a pipe, or on an unreachable network?");
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("interrupted");

@@ -17,13 +17,13 @@ final class TimeoutSchema {
     static final Key<Duration> CONNECT = Key.of(
                     "connect",
                     TIMEOUT,
-                    "Time to connect to an endpoint. If it takes longer, the next endpoint is tried.")
+                    "Timeout for connecting to an endpoint. When it expires, the next endpoint is tried.")
             .defaultsTo("3s");
     static final Key<Duration> FIRST_BYTE = Key.of(
                     "first-byte",
                     TIMEOUT,
-                    "Time from the end of a request to the first byte of the response. If it takes longer, the"
-                            + " client gets 504.")
+                    "Maximum time from the end of a request to the first byte of the response. If it takes"
+                            + " longer, the client gets 504.")
             .defaultsTo("60s");
     static final Key<Duration> TUNNEL_IDLE = Key.of(
                     "tunnel-idle",
@@ -34,8 +34,8 @@ final class TimeoutSchema {
     static final Key<Duration> TENANT_MAXIMUM = Key.of(
                     "tenant-maximum",
                     LONG_TIMEOUT,
-                    "Longest timeout that a tenant can set for its application. A longer one of the load balancer is"
-                            + " always allowed.")
+                    "Longest timeout that a tenant can set for its application. If the load balancer's own"
+                            + " timeout is longer, that value is allowed too.")
             .defaultsTo("10m");
 
     static final Key<Duration> OWN_FIRST_BYTE = FIRST_BYTE.inherited();

@@ -37,14 +37,14 @@ public final class TlsSchema {
                                     .mandatory(),
                             Key.of("key", ScalarTypes.FILE, "PEM file with the private key.")
                                     .mandatory())),
-            "More certificates. A client gets the one for the name that it asks for (SNI). The first"
-                    + " certificate of the file is the default.");
+            "Additional certificates, selected by the server name that the client requests (SNI). The"
+                    + " first certificate in the configuration file is the default.");
     static final Key<Path> STATE_DIR = Key.of(
             "state-dir",
             ScalarTypes.FILE,
-            "Directory for automatic certificates, the account at the authority and the last known backends."
-                    + " Each load balancer needs its own. Default: systemd's $STATE_DIRECTORY, else /var/lib/scrimplb,"
-                    + " else ~/.local/state/scrimplb. A change needs a restart.");
+            "Directory for automatic certificates, the ACME account and the last known backends. Each load"
+                    + " balancer needs its own. Default: systemd's $STATE_DIRECTORY, otherwise /var/lib/scrimplb,"
+                    + " otherwise ~/.local/state/scrimplb. Changing it requires a restart.");
     private static final ScalarType<TlsConfig.Redirect> REDIRECT_PORT = new ScalarType<>(
             "port or off",
             text -> text.equalsIgnoreCase("off")
@@ -75,11 +75,13 @@ public final class TlsSchema {
     public static final Key<String> ACCOUNT_EMAIL = Key.of(
             "email",
             ScalarTypes.TEXT,
-            "E-mail address at which the certificate authority can reach you. Without it and agree-to-terms, no certificates are ordered until the document defaults/acme has both.");
+            "E-mail address at which the certificate authority can reach you. Certificates are ordered"
+                    + " only when both this key and agree-to-terms are set, either here or in the document"
+                    + " defaults/acme.");
     public static final Key<Boolean> ACCOUNT_TERMS = Key.of(
                     "agree-to-terms",
                     ScalarTypes.BOOLEAN,
-                    "Set it to true to agree to the authority's terms. Required to order certificates.")
+                    "Set it to true to agree to the CA's terms. Required to order certificates.")
             .defaultsTo("false");
 
     /** The document {@code defaults/acme}, which turns automatic certificates on. The module that orders them has the same keys in the file. */
@@ -102,7 +104,7 @@ public final class TlsSchema {
             problems.add(
                     balancer,
                     HTTPS_REDIRECT_PORT,
-                    HTTPS_PORT + " is the port of https; use another one, such as " + HTTP_PORT);
+                    HTTPS_PORT + " is the HTTPS port; use another port, such as " + HTTP_PORT);
         }
         if (hasCertificateFiles(balancer)) {
             checkRedirectTarget(balancer, problems);
@@ -143,7 +145,8 @@ public final class TlsSchema {
             problems.add(
                     account,
                     ACCOUNT_TERMS,
-                    "must be true to order certificates; read the terms of the authority and agree to them, or remove acme");
+                    "must be true to order certificates; read and accept the CA's terms of service, or"
+                            + " remove acme");
         }
         account.find(ACCOUNT_EMAIL)
                 .filter(email -> !email.matches("[^\\s@,?]+@[^\\s@,?]+"))

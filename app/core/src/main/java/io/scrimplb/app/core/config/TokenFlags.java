@@ -77,7 +77,7 @@ public final class TokenFlags {
     /** Checks the name of an invitation or a join token, which may be empty. */
     public static void checkName(String name) {
         if (!name.matches("|[A-Za-z0-9][A-Za-z0-9._-]{0,63}")) {
-            throw new IllegalArgumentException("the name must have 1 to 64 letters, digits and . _ -");
+            throw new IllegalArgumentException("the name must consist of 1 to 64 letters, digits and . _ -");
         }
     }
 
@@ -93,7 +93,7 @@ public final class TokenFlags {
 
     /** Parses addresses of load balancers, {@code host} or {@code host:port}, separated by commas. */
     public static List<Seed> hosts(String text) {
-        return elements(text, "; omit the flag for the addresses that the load balancers advertise").stream()
+        return elements(text, "; omit the flag to use the addresses that the load balancers advertise").stream()
                 .map(host -> Seed.parse(parse(NetworkTypes.HOST_OPTIONAL_PORT, host), Seed.DEFAULT_PORT))
                 .toList();
     }
@@ -115,7 +115,7 @@ public final class TokenFlags {
                 throw new IllegalArgumentException(
                         text.isBlank()
                                 ? "is empty" + ifEmpty
-                                : QuotedText.quote(text) + " has an empty element; remove a comma");
+                                : QuotedText.quote(text) + " has an empty element; remove the extra comma");
             }
             elements.add(element.strip());
         }

@@ -98,7 +98,7 @@ public final class ChallengeDns {
         Optional<String> alias = aliasOf(name);
         for (int followed = 0; alias.isPresent(); followed++) {
             if (followed == MAX_ALIASES || hasPassed(LOOKUP_LIMIT, start)) {
-                throw new IOException("the CNAME records of " + name + " do not end; correct them");
+                throw new IOException("the CNAME chain of " + name + " loops or is too long; correct the records");
             }
             target = alias.get();
             alias = aliasOf(target);
@@ -194,9 +194,7 @@ public final class ChallengeDns {
                                     ? "delegate that name to the load balancers that have dns.address"
                                     : "check that acme.dns names the provider of the zone " + record.zone()));
         }
-        log.warn(
-                "the TXT record {} cannot be checked from here; the authority is asked to look all the same",
-                record.name());
+        log.warn("the TXT record {} cannot be checked from here; asking the CA to validate it anyway", record.name());
     }
 
     private boolean hasPassed(Duration limit, long startNanos) {

@@ -44,8 +44,8 @@ record CloudflareStore(JsonApi api) implements RecordListStore {
     private String zoneId(String zone) throws IOException {
         List<JsonNode> zones = named("/zones?name=" + zone, zone);
         if (zones.isEmpty()) {
-            throw new IOException("Cloudflare shows no zone " + zone
-                    + " to this token; give it the permissions Zone Read and DNS Edit for that zone");
+            throw new IOException("the Cloudflare token has no access to the zone " + zone
+                    + "; give it the permissions Zone Read and DNS Edit for that zone");
         }
         return zones.get(0).path("id").asText();
     }

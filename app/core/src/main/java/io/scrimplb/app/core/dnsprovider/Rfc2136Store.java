@@ -89,7 +89,7 @@ final class Rfc2136Store implements ProviderStore {
                             : Rcode.string(response.getRcode()) + "; check that the key may update the zone " + zone));
         }
         if (key.verify(response, wire, signed) != Rcode.NOERROR) {
-            throw new IOException("the answer of " + config.server() + " is not signed with the key");
+            throw new IOException("the response from " + config.server() + " is not signed with the key");
         }
     }
 
@@ -100,7 +100,7 @@ final class Rfc2136Store implements ProviderStore {
                             config.server().host(), config.server().port()),
                     request);
         } catch (IOException e) {
-            throw new IOException(config.server() + " does not answer: " + IoErrorText.text(e), e);
+            throw new IOException(config.server() + " does not respond: " + IoErrorText.text(e), e);
         }
     }
 }

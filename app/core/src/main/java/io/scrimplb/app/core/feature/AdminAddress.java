@@ -80,7 +80,7 @@ public final class AdminAddress implements Feature {
             try {
                 own.describe(name, file);
                 server.listen(own.path());
-                log.info("commands reach this process at {}", own.path());
+                log.info("listening for commands at {}", own.path());
             } catch (IOException e) {
                 warnNoSocket(own.path(), e);
             }
@@ -98,8 +98,8 @@ public final class AdminAddress implements Feature {
 
     private static void warnNoSocket(Path place, IOException cause) {
         log.warn(
-                "commands such as 'scrimp status' have no socket, because {} cannot be used ({}); let STATE_DIRECTORY"
-                        + " name a directory that this user may write to",
+                "cannot create the socket for commands such as 'scrimp status', because {} cannot be used"
+                        + " ({}); set STATE_DIRECTORY to a directory that this user can write to",
                 place,
                 IoErrorText.text(cause));
     }
@@ -115,7 +115,7 @@ public final class AdminAddress implements Feature {
         try {
             AdminSocket own = socket.orElseThrow(() -> new IOException("there is no state directory"));
             String token = own.token(fresh);
-            log.info("the admin address needs the token in {}", own.tokenFile());
+            log.info("the admin address requires the token stored in {}", own.tokenFile());
             return Optional.of(token);
         } catch (IOException e) {
             log.warn("the generated admin token cannot be saved ({}); set admin-token", IoErrorText.text(e));
@@ -171,9 +171,8 @@ public final class AdminAddress implements Feature {
     /** Somebody on the way could read the tokens and use them. */
     private static void warnIfPublic(InetAddress bound) {
         if (isPublic(bound, HostAddresses.all())) {
-            log.warn(
-                    "the admin address can be reached from the internet, and tokens cross it unencrypted: use 127.0.0.1"
-                            + " with an SSH tunnel, or the address of a VPN");
+            log.warn("the admin address can be reached from the internet, and tokens are sent to it"
+                    + " unencrypted: use 127.0.0.1 with an SSH tunnel, or the address of a VPN");
         }
     }
 

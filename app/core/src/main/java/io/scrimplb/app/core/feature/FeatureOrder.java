@@ -45,7 +45,8 @@ public final class FeatureOrder {
     private int indexOf(Feature anchor) {
         int index = features.indexOf(anchor);
         if (index < 0) {
-            throw new IllegalArgumentException(anchor.getClass().getSimpleName() + " has no place in this order");
+            throw new IllegalArgumentException(
+                    anchor.getClass().getSimpleName() + " is missing from the feature order");
         }
         return index;
     }

@@ -34,7 +34,7 @@ public final class Features implements AutoCloseable {
 
     private static List<Feature> complete(List<Feature> order, List<Feature> all) {
         if (!order.contains(OTHERS)) {
-            throw new IllegalArgumentException("each order needs a place for the other features");
+            throw new IllegalArgumentException("a feature order must include a position for unlisted features");
         }
         List<Feature> complete = new ArrayList<>(order);
         complete.addAll(

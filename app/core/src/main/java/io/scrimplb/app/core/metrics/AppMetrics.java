@@ -8,9 +8,11 @@ public final class AppMetrics {
             "scrimp_member_messages_refused_total", "Messages and connections that were refused on the cluster port.");
     public static final Descriptor MESSAGES_DROPPED = new Descriptor(
             "scrimp_member_messages_dropped_total",
-            "Messages between members that were dropped because the other one is slow or gone.");
+            "Messages between members that were dropped because the recipient was slow or had left.");
     public static final Descriptor TUNNELS = new Descriptor(
-            "scrimp_tunnels", "Open tunnels: from backends at a load balancer, to load balancers at a backend.");
+            "scrimp_tunnels",
+            "Open tunnels. A load balancer counts tunnels from backends, and a backend counts tunnels to"
+                    + " load balancers.");
     public static final Descriptor CONFIG_CONFLICTS = new Descriptor(
             "scrimp_config_conflicts",
             "Documents of the shared configuration that were changed on both sides of a partition.");

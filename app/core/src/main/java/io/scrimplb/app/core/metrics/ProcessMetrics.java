@@ -18,7 +18,7 @@ public final class ProcessMetrics {
     /** Leaves out what the platform does not provide. */
     static void register(Metrics metrics) {
         metrics.gauge(
-                new Descriptor("process_start_time_seconds", "Start of the process, in seconds since the epoch."),
+                new Descriptor("process_start_time_seconds", "Start time of the process, in seconds since the epoch."),
                 () -> ManagementFactory.getRuntimeMXBean().getStartTime() / 1e3);
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
             metrics.counter(

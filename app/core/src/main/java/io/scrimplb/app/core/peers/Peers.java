@@ -201,7 +201,7 @@ public final class Peers implements MembershipEvents {
     /** Logs each reason once per topic. */
     void logDropped(String topic, String reason, String detail) {
         if (loggedDrops.add(topic + " " + reason)) {
-            log.warn("messages about {} that {} are dropped; {}", topic, reason, detail);
+            log.warn("dropping messages about {} that {}; {}", topic, reason, detail);
         }
     }
 

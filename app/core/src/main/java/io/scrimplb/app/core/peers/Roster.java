@@ -73,7 +73,8 @@ public final class Roster implements AutoCloseable {
         this.peers = peers;
         this.exchange = new TableExchange<>(DEFINITION, new Storage(), peers, worker);
         this.file = files.file(
-                "load-balancers.json", "after a restart, this load balancer does not know which others are away");
+                "load-balancers.json",
+                "after a restart, this load balancer will not know which other load balancers are absent");
         this.worker = worker;
         this.clock = clock;
     }

@@ -47,7 +47,8 @@ public final class Topic<M> {
         peers.subscribe(name, (from, text) -> {
             int chars = text.length() + OVERHEAD_CHARS;
             if (queuedChars.get() + chars > MAX_QUEUED_CHARS) {
-                peers.logDropped(name, "come faster than they are handled", "the last one is from " + from.name());
+                peers.logDropped(
+                        name, "arrive faster than they can be processed", "the most recent was from " + from.name());
                 return;
             }
             worker.execute(() -> {

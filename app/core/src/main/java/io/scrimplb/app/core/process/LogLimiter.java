@@ -56,7 +56,7 @@ public final class LogLimiter {
             return;
         }
         if (withheld > 0) {
-            log.info("{} further {} are not shown", withheld, what);
+            log.info("{} more {} are not shown", withheld, what);
         }
         start = null;
         used = 0;

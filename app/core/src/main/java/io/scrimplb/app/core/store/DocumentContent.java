@@ -49,7 +49,7 @@ public final class DocumentContent {
             if (json instanceof ObjectNode object) {
                 return object;
             }
-            throw new IllegalArgumentException("a document is a JSON object, in braces");
+            throw new IllegalArgumentException("a document must be a JSON object");
         } catch (JsonProcessingException e) {
             throw new IllegalArgumentException("this is not valid JSON: " + place(e) + JsonErrorText.text(e), e);
         }
@@ -70,11 +70,12 @@ public final class DocumentContent {
         String compact = read(text).toString();
         if (compact.length() > MAX_CHARS) {
             throw new IllegalArgumentException("the document has " + compact.length()
-                    + " characters without white space; " + MAX_CHARS + " are allowed");
+                    + " characters excluding white space; the limit is " + MAX_CHARS);
         }
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(compact)) {
             // JSON allows it, but no file or message can have it.
-            throw new IllegalArgumentException("a text of the document has half a character, such as \\ud83d alone");
+            throw new IllegalArgumentException(
+                    "a string in the document contains an unpaired surrogate, such as \\ud83d");
         }
         return compact;
     }

@@ -34,7 +34,7 @@ public record DocumentKey(String kind, String name) implements Comparable<Docume
     public static DocumentKey parse(String text) {
         int slash = text.indexOf('/');
         if (slash < 0) {
-            throw new IllegalArgumentException("a document is named by its kind, a '/' and its name");
+            throw new IllegalArgumentException("a document key must have the form KIND/NAME");
         }
         return new DocumentKey(text.substring(0, slash), text.substring(slash + 1));
     }

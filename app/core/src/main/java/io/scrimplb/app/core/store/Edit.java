@@ -46,7 +46,7 @@ public record Edit(
         if (comment.length() > MAX_COMMENT_CHARS || author.length() > MAX_AUTHOR_CHARS) {
             throw new StoreException(
                     StoreException.Kind.INVALID,
-                    "the comment is too long; " + MAX_COMMENT_CHARS + " characters are allowed");
+                    "the comment is too long; the limit is " + MAX_COMMENT_CHARS + " characters");
         }
         try {
             return content.map(DocumentContent::compact);

@@ -40,12 +40,13 @@ public final class StoreException extends Exception {
     /** A change may be saved or not. */
     public static StoreException unknown(DocumentKey key, String why) {
         return new StoreException(
-                Kind.UNKNOWN, "it is not known whether " + key + " was changed, because " + why + "; look at it again");
+                Kind.UNKNOWN,
+                "it is not known whether " + key + " was changed, because " + why + "; read it again to check");
     }
 
     /** The store is closed. */
     public static StoreException closed() {
-        return new StoreException(Kind.CLOSED, "the load balancer is stopping; ask another one");
+        return new StoreException(Kind.CLOSED, "the load balancer is stopping; try another load balancer");
     }
 
     public Kind kind() {

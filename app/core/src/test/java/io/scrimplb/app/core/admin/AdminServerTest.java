@@ -379,7 +379,7 @@ class AdminServerTest {
         for (String path : List.of("/api/v1/things/a", "/api/v1/offers")) {
             for (Answer answer : List.of(put(path, "{}"), put(path, "{}", "Authorization: Bearer invented"))) {
                 assertThat(answer.status()).as(path).isEqualTo(401);
-                assertThat(answer.body()).startsWith("a change needs a token or the Unix socket");
+                assertThat(answer.body()).startsWith("changes require a token or the Unix socket");
             }
         }
     }

@@ -88,7 +88,8 @@ class AuthenticationTest {
     @Test
     void anExpiredTokenIsRefusedWithItsName() {
         assertThat(text(refused(authentication(null, KEY), "127.0.0.1", "Bearer " + token(Access.READ, NOW))))
-                .isEqualTo("401 the token of alice expired at 2027-01-02T03:04:05Z; here it is 2027-01-02T03:04:05Z");
+                .isEqualTo("401 the token of alice expired at 2027-01-02T03:04:05Z; the time on this machine is"
+                        + " 2027-01-02T03:04:05Z");
     }
 
     @Test

@@ -94,7 +94,7 @@ class CertificateFileWatcherTest {
         follow();
         Files.writeString(chain, second.chainPem());
         // After two looks, the file no longer counts as being written.
-        awaitProblem("holds no certificate that the key");
+        awaitProblem("contains no certificate that matches the key");
         assertThat(leaf(registry.material())).contains(first.leaf());
 
         Files.writeString(key, second.keyPem());

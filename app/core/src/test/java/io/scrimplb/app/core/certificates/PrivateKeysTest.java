@@ -68,7 +68,7 @@ class PrivateKeysTest {
                 .isEqualTo(key.getS());
         assertThatThrownBy(() -> PrivateKeys.read(bytes(block)))
                 .isInstanceOf(PemException.class)
-                .hasMessageContaining("cannot be used");
+                .hasMessageContaining("unusable private key");
     }
 
     @ParameterizedTest
@@ -85,7 +85,7 @@ class PrivateKeysTest {
     void keysThatTlsCannotUseAreRefused(String name) {
         assertThatThrownBy(() -> PrivateKeys.read(sample(name)))
                 .isInstanceOf(PemException.class)
-                .hasMessageContaining("cannot be used");
+                .hasMessageContaining("unusable private key");
     }
 
     @Test
@@ -101,7 +101,7 @@ class PrivateKeysTest {
     @Test
     void filesWithoutAKeyAreRefusedWithTheReason() throws Exception {
         assertThatThrownBy(() -> PrivateKeys.read(bytes("hello"))).hasMessageContaining("not a PEM file");
-        assertThatThrownBy(() -> PrivateKeys.read(sample("rsa.pem"))).hasMessageContaining("holds no private key");
+        assertThatThrownBy(() -> PrivateKeys.read(sample("rsa.pem"))).hasMessageContaining("contains no private key");
         assertThatThrownBy(() -> PrivateKeys.read(bytes(text("pkcs1.pem") + text("sec1.pem"))))
                 .hasMessageContaining("more than one private key");
         String half = text("pkcs1.pem").substring(0, 800);

@@ -113,7 +113,8 @@ class ProcessSearchTest {
         assertThat(asked(load(Optional.empty(), Optional.of("127.0.0.1:" + port))))
                 .isEqualTo("b");
         assertThatThrownBy(() -> asked(withoutFlags()))
-                .hasMessageContainingAll("several backends run here", "a.json", "127.0.0.1:" + port, "-c FILE");
+                .hasMessageContainingAll(
+                        "several backends are running on this machine", "a.json", "127.0.0.1:" + port, "-c FILE");
     }
 
     @Test

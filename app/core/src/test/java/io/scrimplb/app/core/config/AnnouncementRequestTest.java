@@ -60,7 +60,7 @@ class AnnouncementRequestTest {
         {'unless': [{'paths': []}], 'allow': '10.0.0.1'}      | paths is empty
         {'when': {'paths': '/a/*'}, 'deny': '10.0.0.1'}       | is a pattern
         {'when': {'suffixes': '*.php'}, 'respond': 404}       | such as .php
-        {'when': {'headers': {'A': '*b*'}}, 'respond': 404}   | no other patterns
+        {'when': {'headers': {'A': '*b*'}}, 'respond': 404}   | an exact value or a prefix
         {'respond': 301}                                      | add a location
         {'respond': {'status': 200, 'location': '/a'}}        | a location needs the status 301
         {'respond': {'location': 'example.com'}}              | must begin with https://

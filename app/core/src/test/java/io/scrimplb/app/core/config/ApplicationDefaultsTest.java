@@ -215,7 +215,7 @@ final class ApplicationDefaultsTest {
                 "{\"queue-size\": 3, \"balance\": \"quick\"}|balance.policy unknown policy",
                 "{\"queue-size\": 3, \"balance\": {\"policy\": \"hash\", \"key\": \"cookie:a b\"}}|balance.key must be",
                 "{\"queue-size\": 3, \"max-ejected\": \"101%\"}|max-ejected must be a percentage",
-                "{\"queue-size\": 3, \"newer\": {\"a\": [1]}}|newer is not known to this version"
+                "{\"queue-size\": 3, \"newer\": {\"a\": [1]}}|newer is not supported by this version"
             })
     void aBadOrUnknownSettingIsRefusedAndTheOthersApply(String own, String refusal) {
         ApplicationSettings settings = read(own);

@@ -83,9 +83,9 @@ class ApplicationDirectoryTest {
                 .extracting(Application::applicationPort)
                 .containsExactly(1);
         assertThat(lines(reading))
-                .containsExactly(
-                        "b.scrimp.json:1:10 name: \"one\" is already the name of the application at"
-                                + " a.scrimp.json:1:10; rename one, or give both the same routes and different addresses; this one is skipped");
+                .containsExactly("b.scrimp.json:1:10 name: \"one\" is already the name of the application at"
+                        + " a.scrimp.json:1:10; rename one, or give both the same routes and different addresses;"
+                        + " this entry is skipped");
     }
 
     @Test
@@ -96,7 +96,7 @@ class ApplicationDirectoryTest {
 
         assertThat(read().warnings())
                 .map(warning -> warning.replace(directory + "/", ""))
-                .containsExactly("a.scrimp.json: resources has no effect in this version: nothing is limited by it");
+                .containsExactly("a.scrimp.json: resources has no effect in this version: it does not limit anything");
     }
 
     @Test
@@ -120,7 +120,7 @@ class ApplicationDirectoryTest {
                 new ApplicationDirectory(directory.resolve("none"), List.of(), List.of()).read();
 
         assertThat(reading.applications()).isEmpty();
-        assertThat(lines(reading)).containsExactly("none: no such directory; it is read as soon as it exists");
+        assertThat(lines(reading)).containsExactly("none: no such directory; it will be read as soon as it exists");
     }
 
     @Test
@@ -138,8 +138,8 @@ class ApplicationDirectoryTest {
         assertThat(read().applications()).isEmpty();
         assertThat(lines(read()))
                 .containsExactly(
-                        "a.scrimp.json:1:49 version: \"${PATH}\" is not allowed, because this file must not read the"
-                                + " environment; write the value itself, or $${ for the text ${");
+                        "a.scrimp.json:1:49 version: \"${PATH}\" is not allowed, because this file must not read"
+                                + " the environment; write the value itself, or $${ for a literal ${");
     }
 
     @Test
@@ -188,7 +188,8 @@ class ApplicationDirectoryTest {
         Files.createSymbolicLink(directory.resolve("b.scrimp.json"), elsewhere.resolve("nothing"));
         Files.createSymbolicLink(directory.resolve("dir"), elsewhere);
         Files.createSymbolicLink(directory.resolve("c.scrimp.json"), Path.of("dir", "secret.json"));
-        String reason = "is a link that does not lead to a file in this directory; copy the file here instead";
+        String reason =
+                "is a symbolic link that does not point to a file in this directory; copy the file here" + " instead";
 
         assertThat(lines(read()))
                 .containsExactly("a.scrimp.json: " + reason, "b.scrimp.json: " + reason, "c.scrimp.json: " + reason);

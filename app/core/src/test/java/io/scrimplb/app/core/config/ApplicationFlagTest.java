@@ -99,11 +99,13 @@ class ApplicationFlagTest {
                 "db=5432/tcp | a tcp application needs its own port on the load balancer: write"
                         + " db=5432/tcp@PORT, with a PORT such as 8500",
                 "db=5432/tcpp@8500 | unknown protocol \"tcpp\" (did you mean \"tcp\"?)",
-                "a=1@80,a@81 | an application has one listen port, not 80 and 81; use --app twice with two names",
+                "a=1@80,a@81 | an application can have only one listen port, not 80 and 81; use --app"
+                        + " twice with two names",
                 "blog=x | must be a port from 1 to 65535, not \"x\"",
-                "a=1,a@80,b@81 | an application has one listen port, not 80 and 81; use --app twice with two"
-                        + " names",
-                "a=1,a.test/x,b.test | an application has the same paths on all its domains; write each path after each domain, or make two applications",
+                "a=1,a@80,b@81 | an application can have only one listen port, not 80 and 81; use --app"
+                        + " twice with two names",
+                "a=1,a.test/x,b.test | an application must have the same paths on all its domains; write"
+                        + " each path after each domain, or define two applications",
                 "a=1, | must be a domain such as www.example.com or *.example.com, not \"\""
             })
     void reportsInvalidFlags(String flag, String message) {

@@ -54,7 +54,7 @@ final class ClientAuthoritiesTest {
         assertThat(backend(KEY + CERTIFICATE).problems())
                 .singleElement()
                 .asString()
-                .contains("leave only the certificates")
+                .contains("keep only the certificates")
                 .doesNotContain("BEGIN");
     }
 
@@ -63,7 +63,7 @@ final class ClientAuthoritiesTest {
         Path file = Files.writeString(directory.resolve("ca.pem"), CERTIFICATE);
 
         assertThatThrownBy(() -> AnnouncementRequest.read("a", application(file)))
-                .hasMessageContaining("the certificates themselves");
+                .hasMessageContaining("inline PEM certificates");
         assertThat(ApplicationDefaults.BUILT_IN.with(
                         "{\"filters\": [{\"auth\": {\"client-ca\": \"" + file + "\"}}]}", refusal -> {}))
                 .isEmpty();

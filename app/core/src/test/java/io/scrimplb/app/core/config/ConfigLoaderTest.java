@@ -315,7 +315,7 @@ class ConfigLoaderTest {
                         .skipped())
                 .singleElement()
                 .asString()
-                .startsWith(yaml + ": is not read, because " + json);
+                .startsWith(yaml + ": is ignored, because " + json);
         assertThat(loader.load(new LoadRequest(Optional.of(json), Optional.empty(), Overrides.NONE))
                         .skipped())
                 .isEmpty();

@@ -176,7 +176,7 @@ class DirectoryScanTest {
         assertThat(ports(reading)).containsExactly(1);
         assertThat(reading.problems())
                 .extracting(ConfigProblem::message)
-                .containsExactly("is not a directory", "its last applications stay until it can be read");
+                .containsExactly("is not a directory", "its applications are kept until it can be read again");
     }
 
     @Test
@@ -208,7 +208,8 @@ class DirectoryScanTest {
         assertThat(ports(reading)).containsExactly(1);
         assertThat(reading.problems())
                 .singleElement()
-                .satisfies(problem -> assertThat(problem.message()).startsWith("is missing; its applications stay"));
+                .satisfies(
+                        problem -> assertThat(problem.message()).startsWith("is missing; its applications are kept"));
         clock.advance(Duration.ofDays(1));
         assertThat(scan.scan()).isEqualTo(reading);
 
@@ -243,7 +244,7 @@ class DirectoryScanTest {
         assertThat(ports(reading)).containsExactly(1);
         assertThat(reading.problems())
                 .singleElement()
-                .satisfies(problem -> assertThat(problem.message()).contains("as after an unmount"));
+                .satisfies(problem -> assertThat(problem.message()).contains("possibly by an unmount"));
 
         Files.writeString(apps.resolve("b.scrimp.json"), "{\"name\": \"b\", \"application-port\": 3}");
         assertThat(ports(scan.scan())).containsExactly(3);

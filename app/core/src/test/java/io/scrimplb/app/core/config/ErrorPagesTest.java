@@ -77,7 +77,7 @@ final class ErrorPagesTest {
         assertThat(backend(application("<p>").replace("502", "200")).problems())
                 .singleElement()
                 .asString()
-                .contains("status of an error");
+                .contains("must be an error status");
     }
 
     @Test
@@ -95,7 +95,7 @@ final class ErrorPagesTest {
                             .problems())
                     .singleElement()
                     .asString()
-                    .contains("is no usable page");
+                    .contains("is not a usable page");
         }
         Files.writeString(file, application("502.html"));
         assertThat(pages(Loading.settings(new ApplicationDirectory(applications, List.of(), List.of())
@@ -115,7 +115,7 @@ final class ErrorPagesTest {
                         .read()
                         .applications())
                 .isEmpty();
-        assertThat(backend(slipped).problems()).first().asString().contains("status of an error");
+        assertThat(backend(slipped).problems()).first().asString().contains("must be an error status");
     }
 
     @Test
@@ -143,13 +143,13 @@ final class ErrorPagesTest {
         String large = "<p>" + "x".repeat(50_000);
 
         assertThatThrownBy(() -> AnnouncementRequest.read("a", application(page)))
-                .hasMessageContaining("the page itself");
+                .hasMessageContaining("must be inline HTML");
         assertThat(SharedConfigReader.read(
                                 Map.of("applications", Map.of("a", "{\"error-pages\": {\"502\": \"" + page + "\"}}")))
                         .problems())
                 .singleElement()
                 .asString()
-                .contains("the page itself");
+                .contains("must be inline HTML");
         assertThat(pages(Loading.settings(AnnouncementRequest.read("a", application(large))
                                 .application())
                         .filters()))

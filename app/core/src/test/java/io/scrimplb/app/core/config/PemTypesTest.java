@@ -23,7 +23,7 @@ class PemTypesTest {
 
         assertThatThrownBy(() -> PemTypes.AUTHORITIES.parse(file.toString()))
                 .isInstanceOf(BadValueException.class)
-                .hasMessageContaining("has more than 256 KiB");
+                .hasMessageContaining("is larger than 256 KiB");
     }
 
     @Test

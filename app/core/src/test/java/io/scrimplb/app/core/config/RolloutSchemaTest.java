@@ -42,9 +42,9 @@ class RolloutSchemaTest {
             "rollout": {"pin": "path"} | must be header:NAME or cookie:NAME
             "rollout": {"prefer": "hihger"} | did you mean
             "rollout": {"canary": "0.5%"} | must be a percentage
-            "rollout": {"automatic": {"steps": ["50%", "5%"]}} | growing shares
-            "rollout": {"automatic": {"steps": ["100%"]}} | growing shares
-            "rollout": {"automatic": {"steps": []}} | growing shares
+            "rollout": {"automatic": {"steps": ["50%", "5%"]}} | increasing percentages
+            "rollout": {"automatic": {"steps": ["100%"]}} | increasing percentages
+            "rollout": {"automatic": {"steps": []}} | increasing percentages
             """)
     void mistakesAreNamed(String keys, String message) {
         assertThatThrownBy(() -> read("catalog", keys))

@@ -114,11 +114,11 @@ final class SharedConfigReaderTest {
             applications/blog      | {'health':{'interval':'1ms'}}        | applications/blog health.interval: must be
             applications/blog      | {'endpoints':{'web:80':{}}}          | applications/blog endpoints.web:80: must be an IP address and a port
             applications/blog      | {'endpoints':{'10.0.0.7:80':{'state':'off'}}} | applications/blog endpoints.10.0.0.7:80.state: unknown state "off"
-            applications/blog      | {'maintenance':{'until':'noon'}}     | applications/blog maintenance.until: must be a time with its zone
-            applications/blog      | {'maintenance':{'until':'+10000-01-01T00:00:00Z'}} | applications/blog maintenance.until: must be a time with its zone
+            applications/blog      | {'maintenance':{'until':'noon'}}     | applications/blog maintenance.until: must be a timestamp with a time zone
+            applications/blog      | {'maintenance':{'until':'+10000-01-01T00:00:00Z'}} | applications/blog maintenance.until: must be a timestamp with a time zone
             members/web            | {'state':'drain'}                    | members/web state: unknown state "drain" (did you mean "draining"?)
             static-backends/legacy | {}                                   | static-backends/legacy addresses: is required
-            static-backends/legacy | {'name':'other','addresses':['10.0.0.7:80']} | static-backends/legacy name: is "other", but the document is called legacy
+            static-backends/legacy | {'name':'other','addresses':['10.0.0.7:80']} | static-backends/legacy name: is "other", but the document is named legacy
             static-backends/legacy | {'addresses':['10.0.0.7:80'],'protocol':'https','backend-tls':{'ca':'/etc/passwd'}} | static-backends/legacy backend-tls.ca: must be certificates in PEM format
             """)
     void aFaultIsOneClearLine(String key, String text, String line) {

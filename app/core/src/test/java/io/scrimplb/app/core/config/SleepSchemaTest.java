@@ -44,7 +44,7 @@ class SleepSchemaTest {
 
     @Test
     void theTwoKeysNeedEachOther() throws IOException {
-        assertRefused("sleep-after: 15m", "needs unit");
+        assertRefused("sleep-after: 15m", "requires 'unit'");
         assertRefused("unit: blog", "has no effect without sleep-after");
     }
 
@@ -56,7 +56,8 @@ class SleepSchemaTest {
 
         labels.put("unit", "sshd");
 
-        assertThatThrownBy(() -> ApplicationLabels.read("blog", labels)).hasMessageContaining("cannot be a label");
+        assertThatThrownBy(() -> ApplicationLabels.read("blog", labels))
+                .hasMessageContaining("cannot be set by a label");
     }
 
     @Test
@@ -65,7 +66,7 @@ class SleepSchemaTest {
 
         ApplicationDefaults.BUILT_IN.with("{\"unit\":\"sshd\",\"sleep-after\":\"1s\"}", refused::add);
 
-        assertThat(refused).hasSize(2).allMatch(line -> line.contains("is not known"));
+        assertThat(refused).hasSize(2).allMatch(line -> line.contains("is not supported"));
     }
 
     private void assertRefused(String keys, String why) throws IOException {

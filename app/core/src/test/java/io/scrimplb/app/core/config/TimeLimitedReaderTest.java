@@ -41,7 +41,7 @@ class TimeLimitedReaderTest {
                 .withMessageContaining("is it a pipe");
         assertThatIOException()
                 .isThrownBy(() -> files.read(() -> "never read"))
-                .withMessageContaining("too many other files");
+                .withMessageContaining("too many other file reads are blocked");
 
         // A writer frees the thread.
         try (OutputStream out = Files.newOutputStream(pipe)) {

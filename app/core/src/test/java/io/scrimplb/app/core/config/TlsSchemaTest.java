@@ -112,7 +112,7 @@ class TlsSchemaTest {
         assertThat(balancer("\"https-redirect-port\": 443").problems())
                 .singleElement()
                 .asString()
-                .contains("443 is the port of https");
+                .contains("443 is the HTTPS port");
         assertThat(balancer("\"https-redirect-port\": \"off\"")
                         .load()
                         .config()
@@ -123,7 +123,7 @@ class TlsSchemaTest {
         assertThat(balancer("\"https-redirect-port\": 8081").load().warnings())
                 .singleElement()
                 .asString()
-                .contains("without certificates, nothing uses https");
+                .contains("HTTPS is not used without certificates");
     }
 
     @Test
@@ -160,7 +160,11 @@ class TlsSchemaTest {
         assertThat(CertificateFiles.check(loading.load(), Instant.now()).problems())
                 .singleElement()
                 .asString()
-                .contains("lb.json:1:", "tls-chain-location", "holds no certificate that the key in", "key.pem");
+                .contains(
+                        "lb.json:1:",
+                        "tls-chain-location",
+                        "contains no certificate that matches the key in",
+                        "key.pem");
 
         Files.writeString(key, "-----BEGIN ENCRYPTED PRIVATE KEY-----\nMAA=\n-----END ENCRYPTED PRIVATE KEY-----\n");
         assertThat(CertificateFiles.check(loading.load(), Instant.now()).problems())

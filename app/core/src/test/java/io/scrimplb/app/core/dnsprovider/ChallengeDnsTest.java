@@ -148,9 +148,9 @@ class ChallengeDnsTest implements ChallengeDns.Time, TxtStore {
 
     @ParameterizedTest
     @CsvSource({
-        NAME + "., do not end",
-        "a/b?c.example.com., does not lead to a host name",
-        "com., does not lead to a host name"
+        NAME + "., loops or is too long",
+        "a/b?c.example.com., does not point to a host name",
+        "com., does not point to a host name"
     })
     void refusesAliasesThatLoopOrAreNoHostNames(String target, String expected) {
         records.put(NAME + " CNAME", List.of(target));

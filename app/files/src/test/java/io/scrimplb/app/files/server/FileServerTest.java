@@ -268,7 +268,7 @@ final class FileServerTest {
         site.link("current", "../site-private");
         assertThat(ask(port, "GET /key").status()).isEqualTo(503);
         await().untilAsserted(() ->
-                assertThat(site.problems()).singleElement().asString().contains("leads out of allowed-dirs"));
+                assertThat(site.problems()).singleElement().asString().contains("points outside allowed-dirs"));
     }
 
     @Test

@@ -20,12 +20,12 @@ public final class OrchestratorCommand {
     public static CommandSpec spec(CommandContext context) {
         CommandSpec spec = CommandSpecs.create(
                 "orchestrator",
-                "Adds and removes machines, and gets no clients itself.",
+                "Adds and removes machines, without serving clients itself.",
                 "",
                 "Example:  scrimp orchestrator -c orchestrator.json --join INVITATION");
         ConfigFlags flags = new ConfigFlags(spec)
-                .withJoin(
-                        "What 'scrimp invite --role lb' prints, or a load balancer of the cluster. Default port: 9999. Repeatable")
+                .withJoin("An invitation from 'scrimp invite --role lb', or the address of a load balancer"
+                        + " in the cluster. Default port: 9999. Repeatable")
                 .withAdminAddress();
         return CommandSpecs.runs(spec, () -> {
             context.roles().prepare();
@@ -35,12 +35,14 @@ public final class OrchestratorCommand {
                             asked.file(), asked.role(), asked.overrides().forOrchestrator()));
             if (config.config().loadBalancer().section(OrchestratorConfig.class).isEmpty()) {
                 throw new CommandFailure(
-                        ExitCode.CONFIGURATION, "load-balancer-config.orchestrator is missing; name its file with -c");
+                        ExitCode.CONFIGURATION,
+                        "load-balancer-config.orchestrator is missing; specify the configuration file with -c");
             }
             if (config.config().loadBalancer().section(ParentsConfig.class).isPresent()) {
                 throw new CommandFailure(
                         ExitCode.CONFIGURATION,
-                        "load-balancer-config.parents: an orchestrator on its own takes no requests; remove the key, or run 'scrimp lb'");
+                        "load-balancer-config.parents: a standalone orchestrator does not serve requests;"
+                                + " remove the key, or run 'scrimp lb'");
             }
             context.logWarnings(config);
             return context.roles().runLoadBalancer(config, false);

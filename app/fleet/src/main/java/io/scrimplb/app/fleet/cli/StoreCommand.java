@@ -37,7 +37,7 @@ public final class StoreCommand {
             .paramLabel("ROLE")
             .type(String.class)
             .description("Role that owns the tables. Its password comes from PGPASSWORD or ~/.pgpass. Default: the"
-                    + " user of the store")
+                    + " store's configured user")
             .build();
     /** Only for {@code move}. */
     private @Nullable OptionSpec target;
@@ -56,13 +56,13 @@ public final class StoreCommand {
         StoreCommand migrate = new StoreCommand(
                 context,
                 "migrate",
-                "Makes or upgrades the tables in PostgreSQL, and grants the user of the store the rights that it needs.",
+                "Creates or upgrades the PostgreSQL tables, and grants the store's user the required" + " privileges.",
                 "scrimp store migrate --owner scrimp_owner");
         StoreCommand move = new StoreCommand(
                 context,
                 "move",
-                "Copies the shared configuration with its history from this load balancer's embedded store to"
-                        + " PostgreSQL, or back. You can repeat it.",
+                "Copies the shared configuration with its history from this load balancer's embedded store"
+                        + " to PostgreSQL, or back. It is safe to run more than once.",
                 "scrimp store move --to postgresql --owner scrimp_owner");
         move.target = OptionSpec.builder("--to")
                 .paramLabel("TYPE")
@@ -75,7 +75,7 @@ public final class StoreCommand {
         StoreCommand prune = new StoreCommand(
                 context,
                 "prune",
-                "Deletes old revisions from the change log in PostgreSQL. What is in force stays.",
+                "Deletes old revisions from the change log in PostgreSQL. Current revisions are kept.",
                 "scrimp store prune --keep-days 90 --owner scrimp_owner");
         prune.keepDays = OptionSpec.builder("--keep-days")
                 .paramLabel("N")
@@ -144,7 +144,7 @@ public final class StoreCommand {
 
     private String advice(SQLException failure) {
         return switch (String.valueOf(failure.getSQLState())) {
-            case "42501" -> "; name the owner of the database with --owner";
+            case "42501" -> "; specify the owner of the database with --owner";
             // The driver has no password, or the server does not take it.
             case "08004", "28P01" -> String.valueOf(failure.getMessage()).contains("password") ? passwordAdvice() : "";
             default -> "";
@@ -175,9 +175,9 @@ public final class StoreCommand {
             throws SQLException, IOException, StoreException {
         try (EmbeddedFiles files = new EmbeddedFiles(state)) {
             if (files.current().documents().isEmpty()) {
-                throw new CommandFailure(
-                        state.path() + " has no documents; run this as the user of a load balancer and with its"
-                                + " state-dir, or start without documents by 'scrimp store migrate'");
+                throw new CommandFailure(state.path()
+                        + " contains no documents; run this command as the load balancer's user and with its"
+                        + " state-dir, or run 'scrimp store migrate' to start with an empty store");
             }
             migrate(connection, login);
             report(StoreMaintenance.toDatabase(files, connection, ActiveConfig.rules()), "the database", "postgresql");
@@ -189,7 +189,8 @@ public final class StoreCommand {
         if (Files.exists(state.path())) {
             String user = Files.getOwner(state.path()).getName();
             if ("root".equals(System.getProperty("user.name")) && !user.equals("root")) {
-                throw new CommandFailure("the load balancer could not read files of root; run this as " + user);
+                throw new CommandFailure(
+                        "the load balancer would be unable to read files owned by root; run this as " + user);
             }
         }
         try (EmbeddedFiles files = new EmbeddedFiles(state)) {

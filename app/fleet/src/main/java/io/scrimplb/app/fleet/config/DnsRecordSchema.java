@@ -20,7 +20,10 @@ final class DnsRecordSchema {
     private static final Pattern MX = Pattern.compile("([0-9]{1,5}) +(\\S+)");
     private static final Pattern CAA = Pattern.compile("(0|128) +([a-z0-9]{1,15}) +\"?([^\"]+)\"?");
 
-    static final Key<String> NAME = Key.of("name", NetworkTypes.EXACT_DOMAIN, "Its full name, which is in the zone.")
+    static final Key<String> NAME = Key.of(
+                    "name",
+                    NetworkTypes.EXACT_DOMAIN,
+                    "Fully qualified name of the record. It must be inside the zone.")
             .mandatory();
     private static final Key<RecordType> TYPE = Key.of(
                     "type", ScalarTypes.choice("type", RecordType.class), "Its type.")
@@ -28,13 +31,13 @@ final class DnsRecordSchema {
     private static final Key<String> VALUE = Key.of(
                     "value",
                     ScalarTypes.TEXT,
-                    "For caa such as 0 issue letsencrypt.org, for cname a name, for mx such as 10 mail.example.com, for"
-                            + " txt the text without quotes.")
+                    "Value of the record: for example, '0 issue letsencrypt.org' for caa, a host name for"
+                            + " cname, '10 mail.example.com' for mx, or unquoted text for txt.")
             .mandatory();
     static final Key<List<Values>> RECORDS = Key.of(
             "records",
             new ListType<>("records", ObjectType.optional(NAME, TYPE, VALUE)),
-            "More records of the zone. Give all its name servers the same ones.");
+            "Additional records in the zone. Configure the same records on all of its name servers.");
 
     private DnsRecordSchema() {}
 
@@ -51,7 +54,7 @@ final class DnsRecordSchema {
                 }
                 if (type == RecordType.CNAME
                         && record.is(NAME, name -> withAddresses.contains(name) || count(records, name) > 1)) {
-                    problems.add(record, NAME, "has other records, which DNS does not allow beside a CNAME");
+                    problems.add(record, NAME, "has other records, which DNS does not allow alongside a CNAME");
                 }
             });
         }

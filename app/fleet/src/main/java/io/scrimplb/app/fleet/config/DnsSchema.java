@@ -50,57 +50,67 @@ public final class DnsSchema implements ConfigSection {
     static final Key<String> ZONE = Key.of(
             "zone",
             NetworkTypes.EXACT_DOMAIN,
-            "The name that leads to the load balancers, such as lb.example.com. Required with address or update.");
-    static final Key<InetSocketAddress> ADDRESS =
-            Key.of("address", IP_PORT, "Where this load balancer answers queries by UDP and TCP, such as 0.0.0.0:53.");
+            "DNS name that resolves to the load balancers, such as lb.example.com. Required with address"
+                    + " or update.");
+    static final Key<InetSocketAddress> ADDRESS = Key.of(
+            "address",
+            IP_PORT,
+            "Address on which this load balancer answers DNS queries over UDP and TCP, such as 0.0.0.0:53.");
     static final Key<Duration> TTL = Key.of(
                     "ttl",
                     ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1)),
-                    "How long resolvers may keep an answer.")
+                    "How long resolvers may cache an answer.")
             .defaultsTo("10s");
     static final Key<List<String>> NAMES = Key.of(
             "names",
             new ListType<>("domains", NetworkTypes.DOMAIN),
-            "More names in the zone that get the same answers, such as *.lb.example.com.");
-    static final Key<String> SERVER_NAME =
-            Key.of("name", NetworkTypes.EXACT_DOMAIN, "Its host name.").mandatory();
+            "Additional names in the zone that get the same answers, such as *.lb.example.com.");
+    static final Key<String> SERVER_NAME = Key.of("name", NetworkTypes.EXACT_DOMAIN, "Host name of the name server.")
+            .mandatory();
     static final Key<List<InetAddress>> SERVER_ADDRESSES = Key.of(
-            "addresses", new ListType<>("addresses", REACHABLE), "Its addresses. Required if the name is in the zone.");
+            "addresses",
+            new ListType<>("addresses", REACHABLE),
+            "Addresses of the name server. Required if the name is in the zone.");
     static final Key<List<Values>> NAME_SERVERS = Key.of(
             "name-servers",
             new ListType<>("name servers", ObjectType.withShorthand(SERVER_NAME, SERVER_ADDRESSES)),
-            "The NS records, as in the zone above. Default: ns in front of the zone, with the address at which this"
-                    + " load balancer answers.");
+            "NS records, which should match those in the parent zone. Default: ns.ZONE, with the address"
+                    + " on which this load balancer answers queries.");
     static final Key<DnsConfig.Policy> POLICY = Key.of(
                     "policy",
                     ScalarTypes.choice("policy", DnsConfig.Policy.class),
-                    "round-robin hands out the load balancers in turn. weighted prefers those with a higher weight and"
-                            + " more idle processor time.")
+                    "round-robin returns the load balancers in turn. weighted prefers those with a higher"
+                            + " weight and more idle CPU.")
             .defaultsTo("round-robin");
     static final Key<Integer> RATE_LIMIT = Key.of(
                     "rate-limit",
                     ScalarTypes.integer(0, 1_000_000),
-                    "Answers per second by UDP to one network (/24 or /56). 0 turns the limit off.")
+                    "Maximum UDP responses per second to one network (/24 or /56). 0 disables the limit.")
             .defaultsTo("200");
     static final Key<Duration> MAX_STOP_WAIT = Key.of(
                     "max-stop-wait",
                     ScalarTypes.duration(Duration.ZERO, Duration.ofMinutes(10)),
-                    "A load balancer that stops leaves the answers and serves on until the ttl is over, but at most"
-                            + " for this time. Set it where address or update is set.")
+                    "Maximum time that a stopping load balancer keeps serving after its removal from DNS,"
+                            + " while it waits for the TTL to expire. Set it on the load balancers that have address"
+                            + " or update set.")
             .defaultsTo("12s");
     static final Key<Boolean> HAND_OUT = Key.of(
-                    "hand-out", ScalarTypes.BOOLEAN, "Whether clients get the address of this load balancer.")
+                    "hand-out",
+                    ScalarTypes.BOOLEAN,
+                    "Whether this load balancer's address is included in DNS responses.")
             .defaultsTo("true");
     static final Key<List<InetAddress>> PUBLIC_ADDRESSES = Key.of(
             "public-addresses",
             new ListType<>("addresses", REACHABLE),
             "Where clients reach this load balancer. Default: its address in the cluster.");
     static final Key<Integer> WEIGHT = Key.of(
-                    "weight", ScalarTypes.integer(1, 1000), "Size of this load balancer, for the policy weighted.")
+                    "weight",
+                    ScalarTypes.integer(1, 1000),
+                    "Relative capacity of this load balancer, used by the weighted policy.")
             .defaultsTo("100");
 
     private static final Key<Provider> PROVIDER =
-            DnsProviderSchema.providerKey(Provider.BUILT_IN, "How the records are changed.");
+            DnsProviderSchema.providerKey(Provider.BUILT_IN, "DNS provider through which the records are updated.");
     private static final Key<String> PARENT = Key.of(
             "zone",
             NetworkTypes.EXACT_DOMAIN,
@@ -108,7 +118,7 @@ public final class DnsSchema implements ConfigSection {
     static final Key<Values> UPDATE = Key.of(
             "update",
             DnsProviderSchema.object(PROVIDER, PARENT, DnsProviderSchema.COMMAND),
-            "Keeps the A and AAAA records of the name right at another name server.");
+            "Keeps the name's A and AAAA records up to date on an external name server.");
 
     static final Key<Values> DNS = Key.of(
             "dns",
@@ -126,7 +136,7 @@ public final class DnsSchema implements ConfigSection {
                     PUBLIC_ADDRESSES,
                     WEIGHT,
                     UPDATE),
-            "Gives clients the addresses of the load balancers that work. A change needs a restart.");
+            "Publishes the addresses of healthy load balancers in DNS. Changing it requires a restart.");
 
     @Override
     public Key<Values> key() {
@@ -153,7 +163,8 @@ public final class DnsSchema implements ConfigSection {
             problems.add(dns, ZONE, "is required with address or update; write a name such as lb.example.com");
         }
         if (!publishesRecords && dns.has(ZONE)) {
-            problems.add(dns, ZONE, "has no effect; add an address such as 0.0.0.0:53 to answer queries, or update");
+            problems.add(
+                    dns, ZONE, "has no effect; add an address such as 0.0.0.0:53 to answer queries, or set 'update'");
         }
         if (dns.is(PUBLIC_ADDRESSES, addresses -> addresses.size() > MAX_PUBLIC_ADDRESSES)) {
             problems.add(dns, PUBLIC_ADDRESSES, "has more than " + MAX_PUBLIC_ADDRESSES + " addresses");
@@ -161,8 +172,8 @@ public final class DnsSchema implements ConfigSection {
         if (dns.has(UPDATE) && !dns.has(ADDRESS)) {
             Stream.of(NAMES, DnsRecordSchema.RECORDS, NAME_SERVERS)
                     .filter(key -> dns.is(key, list -> !list.isEmpty()))
-                    .forEach(
-                            key -> problems.add(dns, key, "has no effect without address; add these at your provider"));
+                    .forEach(key -> problems.add(
+                            dns, key, "has no effect unless address is set; add these records at your DNS provider"));
         }
         dns.find(ZONE).ifPresent(zone -> {
             checkNames(dns, zone, problems);
@@ -177,7 +188,10 @@ public final class DnsSchema implements ConfigSection {
         }
         for (String name : dns.find(NAMES).orElse(List.of())) {
             if (!isIn(name, zone)) {
-                problems.add(dns, NAMES, name + " is not in the zone " + zone + "; point it there with a CNAME record");
+                problems.add(
+                        dns,
+                        NAMES,
+                        name + " is not in the zone " + zone + "; point it to the zone with a CNAME record");
             }
         }
         for (Values server : dns.find(NAME_SERVERS).orElse(List.of())) {
@@ -194,8 +208,8 @@ public final class DnsSchema implements ConfigSection {
         List<Values> records = dns.find(DnsRecordSchema.RECORDS).orElse(List.of());
         records.stream()
                 .filter(record -> record.is(DnsRecordSchema.NAME, name -> !isIn(name, zone)))
-                .forEach(record ->
-                        problems.add(record, DnsRecordSchema.NAME, "must be a full name in the zone " + zone));
+                .forEach(record -> problems.add(
+                        record, DnsRecordSchema.NAME, "must be a fully qualified name in the zone " + zone));
         Set<String> withAddresses = new HashSet<>(List.of(zone, "ns." + zone));
         dns.find(NAMES).ifPresent(withAddresses::addAll);
         dns.find(NAME_SERVERS)

@@ -42,29 +42,38 @@ public final class OrchestratorSchema implements ConfigSection {
     private static final Key<Metric> METRIC = Key.of(
             "metric",
             ScalarTypes.choice("metric", Metric.class),
-            "The average of the machines: cpu and memory in percent, requests per second, bandwidth in Mbit/s."
-                    + " p99 is the worst one, in ms.");
-    private static final Key<String> QUERY =
-            Key.of("query", ScalarTypes.TEXT, "Instead of a metric: a query in PromQL that gives one value.");
-    private static final Key<Double> ABOVE = Key.of("above", NUMBER, "A machine is added if any rule is above this.")
+            "Metric to watch, averaged over the machines: cpu or memory in percent, requests per second,"
+                    + " or bandwidth in Mbit/s. p99 is the latency of the slowest machine, in ms.");
+    private static final Key<String> QUERY = Key.of(
+            "query", ScalarTypes.TEXT, "PromQL query that returns a single value. Use either this key or metric.");
+    private static final Key<Double> ABOVE = Key.of(
+                    "above", NUMBER, "A machine is added if the value of any rule is above this threshold.")
             .mandatory();
     private static final Key<Double> BELOW = Key.of(
-                    "below", NUMBER, "A machine is removed if all rules are below this.")
+                    "below", NUMBER, "A machine is removed if the values of all rules are below this threshold.")
             .mandatory();
 
     private static final Key<ProviderType> TYPE = Key.of(
-                    "type", ScalarTypes.choice("type", ProviderType.class), "What makes the machines.")
+                    "type",
+                    ScalarTypes.choice("type", ProviderType.class),
+                    "Type of actuator that creates and removes machines.")
             .mandatory();
     private static final Key<String> START = Key.of(
                     "start",
                     ScalarTypes.TEXT,
-                    "Shell commands that start the member on a new machine. $JOIN has the flags --join.")
+                    "Shell commands that start the member on a new machine. $JOIN contains the --join" + " flags.")
             .mandatory()
             .masked();
-    private static final Key<Path> COMMAND =
-            Key.of("command", ScalarTypes.FILE, "For command: is called with add or remove, the name and the term.");
-    private static final Key<URI> URL =
-            Key.of("url", ScalarTypes.URL, "For webhook: gets the orders. For a cloud: its API, if not the usual one.");
+    private static final Key<Path> COMMAND = Key.of(
+            "command",
+            ScalarTypes.FILE,
+            "For command: the program to run. Its arguments are add or remove, the machine name, and the"
+                    + " master's term number.");
+    private static final Key<URI> URL = Key.of(
+            "url",
+            ScalarTypes.URL,
+            "For webhook: URL that receives the requests to add and remove machines. For a cloud:"
+                    + " overrides the URL of its API.");
     private static final Key<String> TOKEN = Key.of(
                     "token", DnsProviderSchema.BEARER, "For a cloud or a webhook: the bearer token.")
             .masked();
@@ -77,30 +86,39 @@ public final class OrchestratorSchema implements ConfigSection {
             Key.of("network", ScalarTypes.TEXT, "For a cloud: id of the VPC or private network.");
 
     private static final Key<Integer> MIN = Key.of(
-                    "min", ScalarTypes.integer(1, MAX_GROUP_SIZE), "Fewest machines, including your own.")
+                    "min",
+                    ScalarTypes.integer(1, MAX_GROUP_SIZE),
+                    "Minimum number of machines, including those that you manage yourself.")
             .defaultsTo("1");
     private static final Key<Integer> MAX = Key.of(
             "max",
             ScalarTypes.integer(1, MAX_GROUP_SIZE),
-            "Most machines, including your own and those that start or stop. Without it, nothing is scaled.");
+            "Maximum number of machines, including those that you manage yourself and those that are"
+                    + " starting or stopping. Scaling is disabled unless this is set.");
     private static final Key<List<Values>> RULES = Key.of(
             "rules",
             new ListType<>("rules", ObjectType.optional(METRIC, QUERY, ABOVE, BELOW)),
-            "When to add and remove machines. Without rules, there are min machines.");
+            "When to add and remove machines. Without rules, the number of machines is kept at min.");
     private static final Key<Values> ACTUATOR = Key.of(
             "actuator",
             ObjectType.optional(TYPE, START, COMMAND, URL, TOKEN, REGION, SIZE, IMAGE, SSH_KEYS, NETWORK),
-            "How machines are made and removed.");
+            "How machines are created and removed.");
     private static final List<Key<?>> TIMING = List.of(
-            time("sustain", "1m", "How long a reason must last."),
-            time("cool-down", "5m", "How long the rules wait after a change, and after a change of master."),
-            time("join-timeout", "10m", "A new machine that is not ready by then is removed."),
+            time("sustain", "1m", "How long a condition must persist before a machine is added or removed."),
+            time(
+                    "cool-down",
+                    "5m",
+                    "How long the rules are suspended after scaling, and after a new master takes over."),
+            time("join-timeout", "10m", "A new machine that is not ready within this time is removed."),
             time(
                     "drain-time",
                     "1m",
-                    "How long a machine gets no new clients before it is stopped, and how long it then has to stop. Make it"
-                            + " longer than the TTL in DNS and than timeouts.drain."),
-            time("lost-after", "10m", "A machine of the orchestrator that is away for so long is removed."));
+                    "How long a machine is drained before it is stopped, and how long it is then given to"
+                            + " shut down. Make it longer than the TTL in DNS and than timeouts.drain."),
+            time(
+                    "lost-after",
+                    "10m",
+                    "A machine created by the orchestrator is removed after being absent for this long."));
 
     private static final Key<String> NAME =
             Key.of("name", ScalarTypes.NAME, "Name of the application.").mandatory();
@@ -118,15 +136,17 @@ public final class OrchestratorSchema implements ConfigSection {
             "Host name of the one member that adds and removes machines. Required, unless the store is postgresql or"
                     + " dry-run is true.");
     private static final Key<Boolean> DRY_RUN = Key.of(
-                    "dry-run", ScalarTypes.BOOLEAN, "Whether decisions are only told as events.")
+                    "dry-run",
+                    ScalarTypes.BOOLEAN,
+                    "Only reports scaling decisions as events, without carrying them out.")
             .defaultsTo("false");
     private static final Key<URI> PROMETHEUS =
-            Key.of("prometheus", ScalarTypes.URL, "The server that answers the queries of rules.");
+            Key.of("prometheus", ScalarTypes.URL, "Prometheus server that evaluates the queries in rules.");
 
     static final Key<Values> ORCHESTRATOR = Key.of(
             "orchestrator",
             group(PRIMARY, DRY_RUN, PROMETHEUS, APPLICATIONS),
-            "Adds and removes load balancers and backends. A change needs a restart.");
+            "Adds and removes load balancers and backends. Changing it requires a restart.");
 
     @Override
     public Key<Values> key() {
@@ -150,13 +170,17 @@ public final class OrchestratorSchema implements ConfigSection {
         boolean database = root.need(ScrimpSchema.LOAD_BALANCER_CONFIG)
                 .is(StoreSchema.STORE, store -> store.is(StoreSchema.TYPE, StoreConfig.Type.POSTGRESQL::equals));
         if (database && all.has(PRIMARY)) {
-            problems.add(all, PRIMARY, "has no effect with the store postgresql, where a lease decides; remove it");
+            problems.add(
+                    all,
+                    PRIMARY,
+                    "has no effect with the postgresql store, which elects the master with a lease; remove it");
         } else if (!database && !all.has(PRIMARY) && !all.is(DRY_RUN, dry -> dry)) {
             // An orchestrator that hears no other one cannot know whether it is the only one or cut off.
             problems.add(
                     all,
                     PRIMARY,
-                    "is required without the store postgresql; write the host name of the one member that adds and removes machines");
+                    "is required unless the store is postgresql; set it to the host name of the one member"
+                            + " that adds and removes machines");
         }
         List<Values> applications = all.find(APPLICATIONS).orElse(List.of());
         if (applications.size() > MAX_APPLICATIONS) {
@@ -169,7 +193,7 @@ public final class OrchestratorSchema implements ConfigSection {
         for (Values application : applications) {
             checkGroup(application, all, problems);
             if (application.is(NAME, name -> !names.add(name))) {
-                problems.add(application, NAME, "is there twice");
+                problems.add(application, NAME, "is listed twice");
             }
             for (Values rule : application.find(RULES).orElse(List.of())) {
                 if (rule.is(METRIC, Metric.BANDWIDTH::equals)) {
@@ -181,7 +205,10 @@ public final class OrchestratorSchema implements ConfigSection {
 
     private static void checkGroup(Values group, Values all, ProblemList problems) {
         if (!group.has(MAX)) {
-            problems.add(group, MAX, "is required; write the most machines that you want to pay for");
+            problems.add(
+                    group,
+                    MAX,
+                    "is required; set it to the maximum number of machines that you are willing to pay for");
         } else if (group.is(MAX, max -> group.is(MIN, min -> min > max))) {
             problems.add(group, MAX, "is less than min");
         }
@@ -192,10 +219,11 @@ public final class OrchestratorSchema implements ConfigSection {
             if (rule.has(METRIC) == rule.has(QUERY)) {
                 problems.add(rule, METRIC, "a rule needs either a metric or a query");
             } else if (rule.has(QUERY) && !all.has(PROMETHEUS)) {
-                problems.add(rule, QUERY, "needs the key prometheus in orchestrator");
+                problems.add(rule, QUERY, "requires orchestrator.prometheus to be set");
             }
             if (rule.is(BELOW, below -> rule.is(ABOVE, above -> below >= above))) {
-                problems.add(rule, BELOW, "must be less than above, or machines would come and go all the time");
+                problems.add(
+                        rule, BELOW, "must be less than 'above', or machines would be added and removed constantly");
             }
         }
         group.find(ACTUATOR).ifPresent(actuator -> checkActuator(actuator, problems));

@@ -34,19 +34,22 @@ public final class ParentsSchema implements ConfigSection {
     static final Key<JoinToken> JOIN_TOKEN = Key.of(
                     "join-token",
                     SecretChecks.JOIN_TOKEN,
-                    "Lets this load balancer join the parents' cluster, and limits what it may offer there. 'scrimp token create' makes one on a parent.")
+                    "Lets this load balancer join the parents' cluster, and limits what it may offer"
+                            + " there. Create one with 'scrimp token create' on a parent.")
             .masked();
     static final Key<String> CLUSTER_SECRET = Key.of(
                     "cluster-secret",
                     SecretChecks.SECRET,
-                    "Secret of the parents' cluster, instead of join-token. It gives all rights there.")
+                    "Secret of the parents' cluster, instead of join-token. It grants full access to that"
+                            + " cluster.")
             .masked();
     static final Key<String> CLUSTER_NAME = Key.of("cluster-name", ScalarTypes.NAME, "Name of the parents' cluster.")
             .defaultsTo("scrimp");
     static final Key<InetAddress> BIND_ADDRESS = Key.of(
             "bind-address",
             NetworkTypes.ADDRESS,
-            "As bind-address at the top level, for the parents' cluster. If it is set, the ports for parents listen there too.");
+            "Like the top-level bind-address, but for the parents' cluster. If it is set, the ports that"
+                    + " parents connect to are also bound to this address.");
     static final Key<Integer> PORT = Key.of(
                     "port",
                     NetworkTypes.BIND_PORT,
@@ -64,13 +67,15 @@ public final class ParentsSchema implements ConfigSection {
     static final Key<List<AddressRange>> SOURCE_ADDRESSES = Key.of(
             "source-addresses",
             new ListType<>("networks", NetworkTypes.NETWORK),
-            "Networks from which the parents connect, if not from their addresses in their cluster. Everybody there can name any client address.");
+            "Networks from which the parents connect, if these differ from their cluster addresses. Any"
+                    + " host in these networks can claim any client address.");
 
     static final Key<TunnelMode> TUNNEL = Key.of(
             "tunnel",
             ScalarTypes.choice("mode", TunnelMode.class),
-            "As tunnel of a backend: whether the requests of the parents come encrypted through connections that this load balancer makes."
-                    + " Needs join-token or cluster-secret. Default: auto with a join-token, else off.");
+            "Whether requests from the parents arrive through an encrypted tunnel that this load balancer"
+                    + " opens, as with a backend's tunnel setting. Requires join-token or cluster-secret. Default:"
+                    + " auto with a join-token, otherwise off.");
 
     static final Key<Values> PARENTS = Key.of(
             "parents",
@@ -86,7 +91,8 @@ public final class ParentsSchema implements ConfigSection {
                     PORTS,
                     SOURCE_ADDRESSES,
                     TUNNEL),
-            "Load balancers one level up in a tree. This one announces to them what it serves. A change needs a restart.");
+            "Load balancers one level up in a tree. This load balancer announces its applications to them."
+                    + " Changing it requires a restart.");
 
     @Override
     public Key<Values> key() {
@@ -113,8 +119,8 @@ public final class ParentsSchema implements ConfigSection {
             problems.add(
                     parents,
                     TUNNEL,
-                    "needs join-token or cluster-secret beside it, so that no stranger poses as a parent; 'scrimp token create'"
-                            + " makes a token on a parent");
+                    "requires join-token or cluster-secret in the same section, so that parents can be"
+                            + " authenticated; run 'scrimp token create' on a parent to get a token");
         }
         checks.checkBindAddress(parents, BIND_ADDRESS, secured);
     }

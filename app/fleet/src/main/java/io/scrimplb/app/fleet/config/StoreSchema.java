@@ -14,22 +14,24 @@ public final class StoreSchema implements ConfigSection {
     static final Key<StoreConfig.Type> TYPE = Key.of(
                     "type",
                     ScalarTypes.choice("type", StoreConfig.Type.class),
-                    "embedded keeps the documents in files of the load balancers, postgresql in a database.")
+                    "embedded stores the documents in files on the load balancers; postgresql stores them"
+                            + " in a database.")
             .defaultsTo("embedded");
     static final Key<String> URL = Key.of(
             "url",
             ScalarTypes.TEXT,
-            "The database, such as jdbc:postgresql://db1,db2/scrimp?sslmode=verify-full. Of several hosts, the primary"
-                    + " is used. Required for postgresql.");
+            "JDBC URL of the database, such as jdbc:postgresql://db1,db2/scrimp?sslmode=verify-full. If"
+                    + " several hosts are listed, the primary is used. Required for postgresql.");
     static final Key<Duration> PROBE_INTERVAL = Key.of(
                     "probe-interval",
                     ScalarTypes.duration(Duration.ofMillis(100), Duration.ofHours(1)),
-                    "How often the load balancer tests whether notifications of the database arrive.")
+                    "How often the load balancer tests whether notifications from the database arrive.")
             .defaultsTo("15s");
     static final Key<Duration> PULL_INTERVAL = Key.of(
                     "pull-interval",
                     ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1)),
-                    "How often the load balancer asks the database for changes while notifications do not arrive.")
+                    "How often the load balancer polls the database for changes when notifications are not"
+                            + " arriving.")
             .defaultsTo("60s");
 
     static final Key<Values> STORE = Key.of(
@@ -37,18 +39,18 @@ public final class StoreSchema implements ConfigSection {
             ObjectType.implied(
                     TYPE,
                     URL,
-                    Key.of("user", ScalarTypes.TEXT, "Role of the load balancers in the database.")
+                    Key.of("user", ScalarTypes.TEXT, "Database role that the load balancers connect as.")
                             .defaultsTo("scrimp"),
                     Key.of("password", ScalarTypes.TEXT, "Password of that role.")
                             .masked(),
                     Key.of(
                                     "timeout",
                                     ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofMinutes(1)),
-                                    "How long to wait for a connection to the database, for an answer and for a probe.")
+                                    "Timeout for database connections, queries and notification tests.")
                             .defaultsTo("5s"),
                     PROBE_INTERVAL,
                     PULL_INTERVAL),
-            "Where the shared configuration is kept. A change needs a restart.");
+            "Where the shared configuration is kept. Changing it requires a restart.");
 
     @Override
     public Key<Values> key() {
@@ -63,7 +65,11 @@ public final class StoreSchema implements ConfigSection {
         }
         if (store.is(
                 URL, url -> url.contains("@") || url.toLowerCase(Locale.ROOT).contains("password="))) {
-            problems.add(store, URL, "must not contain a login, because it is shown; use the keys user and password");
+            problems.add(
+                    store,
+                    URL,
+                    "must not contain credentials, because the URL is not masked in output; use the keys user and"
+                            + " password");
         } else if (store.is(URL, url -> !url.startsWith("jdbc:postgresql://"))) {
             problems.add(store, URL, "must look like jdbc:postgresql://HOST:5432/DATABASE");
         }

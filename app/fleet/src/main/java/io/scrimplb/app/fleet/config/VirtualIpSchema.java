@@ -39,21 +39,22 @@ public final class VirtualIpSchema implements ConfigSection {
                             + " same first address share them.")
             .mandatory();
     static final Key<String> INTERFACE =
-            Key.of("interface", DEVICE, "Network interface that gets the address. Can be left out with a hook.");
+            Key.of("interface", DEVICE, "Network interface to which the address is assigned. Optional if hook is set.");
     static final Key<Path> HOOK = Key.of(
             "hook",
             ScalarTypes.FILE,
-            "Program that moves a floating IP of your provider. Is called with take or release, and the addresses.");
+            "Program that moves a floating IP at your hosting provider. Its arguments are take or release,"
+                    + " followed by the addresses.");
     static final Key<Integer> PRIORITY = Key.of(
                     "priority",
                     ScalarTypes.integer(1, 255),
-                    "If nobody holds the address, the load balancer with the highest priority takes it.")
+                    "If no load balancer holds the address, the one with the highest priority takes it.")
             .defaultsTo("100");
 
     static final Key<Values> VIRTUAL_IP = Key.of(
             "virtual-ip",
             ObjectType.optional(ADDRESS, INTERFACE, HOOK, PRIORITY),
-            "An address that moves to another load balancer if its holder fails. A change needs a restart.");
+            "An address that moves to another load balancer if its holder fails. Changing it requires a" + " restart.");
 
     @Override
     public Key<Values> key() {

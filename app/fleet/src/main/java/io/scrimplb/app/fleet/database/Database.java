@@ -60,7 +60,7 @@ public final class Database {
         properties.setProperty("logServerErrorDetail", "false");
         Connection connection = new Driver().connect(login.url(), properties);
         if (connection == null) {
-            throw new SQLException("the url of the store is not one for PostgreSQL");
+            throw new SQLException("the store's url is not a PostgreSQL URL");
         }
         return connection;
     }
@@ -72,7 +72,7 @@ public final class Database {
                 connection.abort(Runnable::run);
             }
         } catch (SQLException e) {
-            LoggerFactory.getLogger(Database.class).debug("a connection was not closed: {}", reason(e));
+            LoggerFactory.getLogger(Database.class).debug("cannot close a connection: {}", reason(e));
         }
     }
 
@@ -84,7 +84,7 @@ public final class Database {
     /** What went wrong, in one short line that is safe for a log. */
     public static String reason(SQLException failure) {
         if (isTimeout(failure)) {
-            return "it does not answer";
+            return "it does not respond";
         }
         String line = String.valueOf(failure.getMessage())
                 .lines()

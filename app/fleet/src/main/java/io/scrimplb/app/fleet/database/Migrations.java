@@ -62,7 +62,7 @@ public final class Migrations {
     public static void require(Connection connection, int version) throws SQLException {
         int found = version(connection);
         if (found < version) {
-            throw new SQLException((found == 0 ? "it has no tables yet" : "its tables are of an older version")
+            throw new SQLException((found == 0 ? "it has no tables yet" : "its tables are from an older version")
                     + "; run 'scrimp store migrate'");
         }
     }

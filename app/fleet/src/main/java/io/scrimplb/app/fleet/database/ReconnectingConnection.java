@@ -70,7 +70,7 @@ public final class ReconnectingConnection implements AutoCloseable {
     private void awaitTurn() throws SQLException {
         try {
             if (!turn.tryLock(2 * database.timeout().toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new SQLException("it does not answer");
+                throw new SQLException("it does not respond");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

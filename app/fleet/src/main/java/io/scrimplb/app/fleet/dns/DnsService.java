@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 public final class DnsService implements AutoCloseable {
     public static final Descriptor DNS_QUERIES = new Descriptor("scrimp_dns_queries_total", "DNS queries.");
     public static final Descriptor DNS_ADDRESSES =
-            new Descriptor("scrimp_dns_addresses", "Addresses of load balancers that DNS hands out.");
+            new Descriptor("scrimp_dns_addresses", "Load balancer addresses returned in DNS responses.");
 
     /** The topic of its heartbeats. */
     public static final String TOPIC = "dns";
@@ -257,7 +257,7 @@ public final class DnsService implements AutoCloseable {
         Map<InetAddress, Integer> next = live.answers();
         if (!next.keySet().equals(answers.keySet())) {
             log.info(
-                    "DNS hands out {}",
+                    "DNS now returns {}",
                     next.keySet().stream()
                             .map(InetAddress::getHostAddress)
                             .sorted()

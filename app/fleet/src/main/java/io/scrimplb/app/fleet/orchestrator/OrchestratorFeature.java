@@ -126,7 +126,7 @@ public final class OrchestratorFeature implements Feature {
         Orchestrator running = orchestrator;
         return running != null && running.forgetAbsent()
                 ? Reply.text(202, "the master no longer waits for load balancers or earlier orders")
-                : Reply.text(409, "this load balancer is not the master; GET " + PATH + " names it");
+                : Reply.text(409, "this load balancer is not the master; GET " + PATH + " shows which one is");
     }
 
     @Override

@@ -72,8 +72,8 @@ final class ChangeLog {
             read = readAfter(connection, continues ? known : Mirror.EMPTY, end);
             if (!continues && end.serial() > 0) {
                 LOG.warn(
-                        "the database no longer has change {}, as after a failover, a restore or 'scrimp store prune';"
-                                + " all its documents were read again",
+                        "the database no longer has change {}, probably because of a failover, a restore"
+                                + " or 'scrimp store prune'; all its documents were read again",
                         known.serial());
             }
         }
@@ -127,7 +127,9 @@ final class ChangeLog {
         String reason = problems.get(0);
         String refusal = "the change of " + revision.key() + " by " + revision.author() + " at " + revision.time()
                 + " is not valid, so "
-                + (valid.flatMap(Revision::content).isPresent() ? "the revision before stays" : "it has no effect")
+                + (valid.flatMap(Revision::content).isPresent()
+                        ? "the previous revision stays in effect"
+                        : "it has no effect")
                 + ": " + reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARS));
         return new Mirror.Entry(revision.key(), latest.serial(), valid, Optional.of(QuotedText.printable(refusal)));
     }
@@ -156,7 +158,7 @@ final class ChangeLog {
         } catch (IllegalArgumentException e) {
             return List.of(String.valueOf(e.getMessage()));
         } catch (RuntimeException e) {
-            return List.of("it cannot be checked, because the load balancer has a fault; please report this: " + e);
+            return List.of("it cannot be checked, because of an internal error; please report this: " + e);
         }
     }
 

@@ -41,7 +41,7 @@ final class DatabaseDocuments implements PeerExchange.Store {
     private final AtomicReference<Mirror> mirror = new AtomicReference<>(Mirror.EMPTY);
     private final CountDownLatch tried = new CountDownLatch(1);
 
-    private volatile Optional<String> failure = Optional.of("it has not answered yet");
+    private volatile Optional<String> failure = Optional.of("it has not responded yet");
     private volatile long lastRead = Long.MIN_VALUE;
 
     /** Where the documents last did not fit into the memory. Reading them takes seconds, so only a change is a reason to try again. */
@@ -182,14 +182,15 @@ final class DatabaseDocuments implements PeerExchange.Store {
                 return saved.get();
             }
         }
-        throw new StoreException(Kind.CHANGED, edit.key() + " is being changed by others; repeat your change");
+        throw new StoreException(Kind.CHANGED, edit.key() + " is being changed concurrently; retry your change");
     }
 
     private Optional<String> check(Edit edit, Mirror seen) throws StoreException {
         Optional<Mirror.Entry> entry = seen.entry(edit.key());
         Optional<String> content = edit.checkedContent(entry.flatMap(Mirror.Entry::inForce));
         if (!edit.decides().isEmpty()) {
-            throw new StoreException(Kind.CHANGED, edit.key() + " has no conflict; documents in a database never have");
+            throw new StoreException(
+                    Kind.CHANGED, edit.key() + " has no conflict; conflicts cannot occur with a database store");
         }
         if (entry.isEmpty() && content.isEmpty()) {
             throw new StoreException(Kind.CHANGED, "there is no document " + edit.key());
@@ -210,17 +211,18 @@ final class DatabaseDocuments implements PeerExchange.Store {
             if (ReconnectingConnection.isLost(e)) {
                 throw new StoreException(
                         Kind.UNKNOWN,
-                        "it is not known whether " + edit.key() + " was changed, because the database was lost ("
-                                + Database.reason(e) + "); look at it again");
+                        "it is not known whether " + edit.key()
+                                + " was changed, because the database connection was lost (" + Database.reason(e)
+                                + "); read it again to check");
             } else if (state.equals("55P03")) {
                 throw new StoreException(
                         Kind.UNAVAILABLE,
-                        "the change is not saved, because an open transaction in the database has changed"
-                                + " scrimp.documents; end it, then repeat your change");
+                        "the change was not saved, because an open transaction in the database has changed"
+                                + " scrimp.documents; commit or roll it back, then retry your change");
             } else if (state.startsWith("54")) {
                 throw new StoreException(Kind.LIMIT, Database.reason(e));
             } else if (state.startsWith("22")) {
-                throw new StoreException(Kind.INVALID, "the database does not take this: " + Database.reason(e));
+                throw new StoreException(Kind.INVALID, "the database rejected the change: " + Database.reason(e));
             }
             throw unavailable(e);
         }
@@ -229,8 +231,8 @@ final class DatabaseDocuments implements PeerExchange.Store {
     private static StoreException unavailable(SQLException cause) {
         return new StoreException(
                 Kind.UNAVAILABLE,
-                "the change is not saved, because this load balancer cannot use the database (" + Database.reason(cause)
-                        + "); repeat it later, or at another load balancer");
+                "the change was not saved, because this load balancer cannot use the database ("
+                        + Database.reason(cause) + "); retry later, or on another load balancer");
     }
 
     /** The newest first. Only the revision in force if the database cannot be used. */

@@ -153,7 +153,7 @@ final class Mirror {
                 remove(Objects.requireNonNull(deleted.remove(deleted.firstKey())));
             }
             if (entries.size() > MAX_ENTRIES + MAX_DELETED || chars > MAX_CHARS) {
-                throw new IllegalArgumentException("it has more documents than a load balancer takes; delete some");
+                throw new IllegalArgumentException("it has more documents than a load balancer can hold; delete some");
             }
         }
 

@@ -49,10 +49,13 @@ import org.slf4j.LoggerFactory;
 public final class PostgresStore implements ConfigStore {
     public static final Descriptor CONFIG_WAY = new Descriptor(
             "scrimp_config_way",
-            "How configuration changes reach this load balancer: push (the database notifies it), pull (it polls the database), cluster (another load balancer forwards them) or copy (none arrive, so it uses its last copy). The current way has the value 1, and the others 0. Only with PostgreSQL.");
+            "How configuration changes reach this load balancer: push (the database notifies it), pull (it"
+                    + " polls the database), cluster (another load balancer forwards them) or copy (none arrive, so"
+                    + " it uses its last copy). The current mode has the value 1, and the others 0. Only with"
+                    + " PostgreSQL.");
     public static final Descriptor CONFIG_SERIAL = new Descriptor(
             "scrimp_config_serial",
-            "Serial of the latest change of the database that is in force. Only with PostgreSQL.");
+            "Serial number of the latest database change that has been applied. Only with PostgreSQL.");
 
     /** Invalid documents that the status names one by one. */
     static final int MAX_REFUSALS = 20;
@@ -261,7 +264,7 @@ public final class PostgresStore implements ConfigStore {
         if (now != logged && (now != Way.PULL || ChangeLogFollower.millis() - notPullingAt >= QUIET_PULL_MILLIS)) {
             logged = now;
             if (now == Way.PUSH) {
-                LOG.info("the database pushes its changes again");
+                LOG.info("change notifications from the database are arriving again");
             } else {
                 LOG.warn("{}", problems.get(0).sentence());
             }

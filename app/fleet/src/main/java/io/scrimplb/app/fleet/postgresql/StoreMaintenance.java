@@ -76,7 +76,7 @@ public final class StoreMaintenance {
         if (!document.conflicts().isEmpty()) {
             throw new StoreException(
                     StoreException.Kind.CHANGED,
-                    key + " has a conflict; decide it at /api/v1/config/" + key + "/conflicts first");
+                    key + " has a conflict; resolve it at /api/v1/config/" + key + "/conflicts first");
         }
         List<Revision> there = ChangeLog.history(connection, key, EmbeddedFiles.MAX_REMEMBERED);
         if (there.isEmpty()) {
@@ -142,7 +142,7 @@ public final class StoreMaintenance {
         if (count > EmbeddedFiles.MAX_DOCUMENTS) {
             throw new StoreException(
                     StoreException.Kind.LIMIT,
-                    "the database has " + count + " documents, but the embedded store takes "
+                    "the database has " + count + " documents, but the embedded store can hold only "
                             + EmbeddedFiles.MAX_DOCUMENTS + "; delete some first");
         }
         // Also those that were deleted long ago, or they would come back.

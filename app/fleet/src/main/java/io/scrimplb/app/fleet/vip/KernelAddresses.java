@@ -48,8 +48,9 @@ final class KernelAddresses {
             String shown = tool("iproute2", "ip", "-oneline", "address", "show", "to", ip(address));
             Matcher lifetime = LIFETIME.matcher(shown);
             if (lifetime.find() && (lifetime.group(1) == null || Long.parseLong(lifetime.group(1)) > MAX_OWN_SECONDS)) {
-                throw new IOException("this host has " + ip(address) + " already, and would lose it; choose a free"
-                        + " address, or remove it from the host's network configuration");
+                throw new IOException("this host already has " + ip(address)
+                        + ", and would lose it; choose a free address, or remove it from the host's network"
+                        + " configuration");
             }
             if (isIpv6(address)) {
                 enableAdvertisements();

@@ -40,7 +40,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class VirtualIp implements Feature {
     public static final Descriptor VIRTUAL_IP_HELD = new Descriptor(
-            "scrimp_virtual_ip_held", "1 on the load balancer that holds the virtual IP, 0 on those that wait for it.");
+            "scrimp_virtual_ip_held",
+            "1 on the load balancer that holds the virtual IP, 0 on the standby load balancers.");
 
     private static final Logger log = LoggerFactory.getLogger(VirtualIp.class);
 
@@ -171,7 +172,7 @@ public final class VirtualIp implements Feature {
                 election.inherit(last.use(), System.nanoTime());
                 inheriting = true;
                 holds = true;
-                log.info("keeps the virtual IP {} of the process before", name);
+                log.info("keeping the virtual IP {} held by the previous process", name);
             });
         } catch (IOException e) {
             log.warn("{} cannot be read, so the virtual IP may move: {}", handoverFile.path(), IoErrorText.text(e));
@@ -244,7 +245,7 @@ public final class VirtualIp implements Feature {
 
     private void take() throws IOException {
         if (!holds) {
-            log.info("takes the virtual IP {}", name);
+            log.info("taking the virtual IP {}", name);
         }
         holds = true;
         ticksSinceTakeover = 0;
@@ -381,7 +382,7 @@ public final class VirtualIp implements Feature {
         });
         try {
             if (!done.await(HANDOVER_SECONDS, TimeUnit.SECONDS)) {
-                log.warn("a program for the virtual IP {} has not ended yet", name);
+                log.warn("a command for the virtual IP {} is still running", name);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

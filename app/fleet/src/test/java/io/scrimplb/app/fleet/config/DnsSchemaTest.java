@@ -26,9 +26,9 @@ class DnsSchemaTest {
         dns: {zone: a.test, update: {provider: hetzner, token: "hush now"}} | without spaces
         dns: {zone: a.test, update: {provider: hetzner, token: t, zone: b.test}} | does not contain the name a.test
         dns: {zone: a.test, update: {provider: rfc2136, server: "b:53", key-name: k, key-secret: hush!}} | must be Base64
-        dns: {zone: a.test, names: [b.a.test], update: {provider: hetzner, token: t}} | has no effect without address
-        dns: {zone: a.test, address: "[::]:53", records: [{name: www, type: TXT, value: x}]} | a full name in the zone
-        dns: {zone: a.test, address: "[::]:53", records: [{name: a.test, type: cname, value: b.test}]} | beside a CNAME
+        dns: {zone: a.test, names: [b.a.test], update: {provider: hetzner, token: t}} | has no effect unless address is set
+        dns: {zone: a.test, address: "[::]:53", records: [{name: www, type: TXT, value: x}]} | a fully qualified name in the zone
+        dns: {zone: a.test, address: "[::]:53", records: [{name: a.test, type: cname, value: b.test}]} | alongside a CNAME
         dns: {zone: a.test, address: "[::]:53", records: [{name: a.test, type: mx, value: b.test}]} | the form 10 mail
         dns: {zone: a.test, address: "[::]:53", records: [{name: a.test, type: mx, value: 70000 b.test}]} | 65535
         dns: {zone: a.test, address: "[::]:53", records: [{name: a.test, type: caa, value: b.test}]} | the form 0 issue

@@ -45,8 +45,8 @@ class OrchestratorConfigTest {
                                         "primary: is required",
                                         "max: is less than min",
                                         "token: is required",
-                                        "must be less than above",
-                                        "needs the key prometheus",
+                                        "must be less than 'above'",
+                                        "requires orchestrator.prometheus",
                                         "applications[0].max: is required",
                                         "applications[0].actuator: is required"));
     }

@@ -166,12 +166,12 @@ public final class LoadBalancer implements RunningRole {
         // The cluster is left, so such a request would wait for the whole drain time, and then be cut off.
         proxy.members().abandonHolds();
         Duration limit = core.drainTime();
-        log.info("draining: {} in flight, at most {} s", proxy.activeExchanges(), limit.toSeconds());
+        log.info("draining: {} in flight, waiting up to {} s", proxy.activeExchanges(), limit.toSeconds());
         long start = System.nanoTime();
         // The port of an only load balancer has to be open again soon.
         boolean clean = proxy.drain(limit, core.cluster().wasOnlyBalancer());
         if (!clean) {
-            log.warn("drain time is over: {} in flight are cut off", proxy.activeExchanges());
+            log.warn("drain timed out: aborting {} in flight", proxy.activeExchanges());
         }
         for (BalancerExtension extension : core.extensions()) {
             clean &= extension.drain(limit.minusNanos(System.nanoTime() - start));
@@ -187,7 +187,7 @@ public final class LoadBalancer implements RunningRole {
         if (proxy.members().hasSleepingApplication()) {
             proxy.handover().leaveNewConnections(ClientGate.LONGEST);
             log.info(
-                    "an application sleeps, so new connections wait for the new process, at most {} s",
+                    "an application is asleep, so new connections wait up to {} s for the new process",
                     ClientGate.LONGEST.toSeconds());
         }
     }

@@ -43,11 +43,11 @@ record BackupCommands(CommandContext context) {
                 "",
                 "Example:  sudo scrimp backup scrimp.zip",
                 "",
-                "The processes may run meanwhile. The file has the secret of the cluster and",
-                "the keys of your certificates, so only you can read it. Keep it safe.");
+                "You do not need to stop the processes. The file contains the cluster secret and",
+                "your private keys, so it is readable only by you. Keep it safe.");
         ConfigFlags flags = new ConfigFlags(spec);
-        Supplier<Optional<String>> file =
-                CommandSpecs.argument(spec, "FILE", true, "Where to save it. Replaces only an earlier backup");
+        Supplier<Optional<String>> file = CommandSpecs.argument(
+                spec, "FILE", true, "File to write. An existing file is overwritten only if it is a backup");
         return CommandSpecs.runs(spec, () -> {
             Path archive = Path.of(file.get().orElseThrow());
             LoadedConfig loaded = context.locate(flags);
@@ -66,18 +66,18 @@ record BackupCommands(CommandContext context) {
                 backup.leftOut()
                         .forEach(path -> context.err()
                                 .println("scrimp: warning: " + QuotedText.printable(path.toString())
-                                        + " is no ordinary file and is left out"));
+                                        + " is not a regular file and was skipped"));
                 context.out().println("Saved in " + archive + ":");
                 backup.places().forEach(place -> print(place.path(), place));
                 context.out()
-                        .println(
-                                "Not saved: the directories and data of your applications, and other files that settings name.");
+                        .println("Not saved: the directories and data of your applications, and other files"
+                                + " that the configuration refers to.");
                 certificates
                         .getOrDefault(false, List.of())
                         .forEach(path -> context.out().println("  " + QuotedText.printable(path.toString())));
                 return ExitCode.OK;
             } catch (IOException e) {
-                throw failure("nothing is saved", e);
+                throw failure("nothing was saved", e);
             }
         });
     }
@@ -91,7 +91,7 @@ record BackupCommands(CommandContext context) {
         if (paths.isEmpty()) {
             throw new CommandFailure("there is no state in "
                     + ProcessSearch.directories(loaded, Role.LOAD_BALANCER).get(0)
-                    + "; run this as the user of the process or with sudo, and with the same -c FILE");
+                    + "; run this as the user that runs the process or with sudo, and with the same -c FILE");
         }
         loaded.file().ifPresent(paths::add);
         loaded.config().backend().applicationConfigDir().filter(Files::exists).ifPresent(paths::add);
@@ -107,22 +107,22 @@ record BackupCommands(CommandContext context) {
                 var unused = Backup.read(archive);
             }
         } catch (IOException e) {
-            throw new CommandFailure(archive + " exists and is no backup; name another file");
+            throw new CommandFailure(archive + " exists and is not a backup; choose another file name");
         }
     }
 
     CommandSpec restore() {
         CommandSpec spec = CommandSpecs.create(
                 "restore",
-                "Puts a backup in place, on the same machine or on a new one.",
+                "Restores a backup, on the same machine or on a new one.",
                 "",
                 "Example:  sudo systemctl stop scrimplb scrimplb-backend",
                 "          sudo scrimp restore scrimp.zip",
                 "          sudo systemctl enable --now scrimplb",
                 "",
-                "The files go to the paths that they had, so restore only your own backups.",
-                "Those that are there now are kept beside them.");
-        Supplier<Optional<String>> file = CommandSpecs.argument(spec, "FILE", true, "What 'scrimp backup' has saved");
+                "Files are written to their original paths, so restore only your own backups.",
+                "Existing files are kept next to the restored ones.");
+        Supplier<Optional<String>> file = CommandSpecs.argument(spec, "FILE", true, "File created by 'scrimp backup'");
         BooleanSupplier dryRun =
                 CommandSpecs.flag(spec, "Only checks the backup, and lists where its files would go", "--dry-run");
         return CommandSpecs.runs(spec, () -> {
@@ -134,11 +134,11 @@ record BackupCommands(CommandContext context) {
                         .println((dryRun.getAsBoolean() ? "Would restore" : "Restored") + " the backup of "
                                 + backup.made().truncatedTo(ChronoUnit.SECONDS) + ":");
                 restoration.steps().forEach(step -> print(step.target(), step.place()));
-                kept.forEach(path -> context.out().println("The files from before are in " + path));
+                kept.forEach(path -> context.out().println("The previous files are in " + path));
                 if (!dryRun.getAsBoolean()) {
                     context.out()
-                            .println(
-                                    "Start the load balancer or backend now. Whom you have revoked since then, revoke again.");
+                            .println("Start the load balancer or backend now. Repeat any revocations that"
+                                    + " you made after the backup.");
                 }
                 return ExitCode.OK;
             } catch (IOException e) {
@@ -150,8 +150,8 @@ record BackupCommands(CommandContext context) {
     private static List<Path> run(Restoration restoration) throws IOException {
         Optional<Path> used = restoration.inUse();
         if (used.isPresent()) {
-            throw new CommandFailure("a process uses " + used.get()
-                    + "; stop it first, with the package by 'systemctl stop scrimplb scrimplb-backend'");
+            throw new CommandFailure("a process is using " + used.get()
+                    + "; stop it first (for the package, run 'systemctl stop scrimplb scrimplb-backend')");
         }
         return restoration.run();
     }

@@ -28,16 +28,17 @@ record ConfigCommands(CommandContext context) {
     CommandSpec validate() {
         CommandSpec spec = CommandSpecs.create(
                 "validate",
-                "Checks a configuration file and the files that it names.\nStarts nothing.",
+                "Checks a configuration file and the files that it refers to.\nDoes not start any process.",
                 "",
                 "Example:  scrimp validate -c scrimp.json",
-                "Exit code 0 means that it can be used, 3 that it cannot.");
+                "Exit code 0 means that the configuration is valid, and 3 that it is not.");
         ConfigFlags flags = new ConfigFlags(spec);
         return CommandSpecs.runs(spec, () -> {
             Optional<Path> found = context.loader().find(flags.file());
             if (found.isEmpty()) {
                 throw new CommandFailure(
-                        ExitCode.CONFIGURATION, "no configuration file found; name one with scrimp validate -c FILE");
+                        ExitCode.CONFIGURATION,
+                        "no configuration file found; specify one with scrimp validate -c FILE");
             }
             LoadedConfig config = load(flags.file());
             List<String> notes = new ArrayList<>(config.warnings());
@@ -102,15 +103,15 @@ record ConfigCommands(CommandContext context) {
     CommandSpec schema() {
         CommandSpec spec = CommandSpecs.create(
                 "schema",
-                "Prints a JSON Schema, with which editors complete and explain the keys.",
+                "Prints a JSON Schema that editors can use to complete and document keys.",
                 "",
                 "Example:  scrimp config schema --applications > application.schema.json",
                 "",
-                "Name it in the first line of a YAML file:",
+                "Refer to it in the first line of a YAML file:",
                 "  # yaml-language-server: $schema=application.schema.json",
                 "or with the key \"$schema\" of a JSON file.");
         BooleanSupplier applications = CommandSpecs.flag(
-                spec, "For the files of applications. Default: for the configuration file", "--applications");
+                spec, "Prints the schema for application files instead of the configuration file", "--applications");
         return CommandSpecs.runs(spec, () -> {
             context.out()
                     .println((applications.getAsBoolean()

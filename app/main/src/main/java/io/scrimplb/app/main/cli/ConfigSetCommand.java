@@ -74,11 +74,11 @@ record ConfigSetCommand(CommandContext context) {
             Path file = context.loader()
                     .find(flags.file())
                     .orElseThrow(() -> new CommandFailure(
-                            ExitCode.CONFIGURATION, "no configuration file found; name one with -c FILE"));
+                            ExitCode.CONFIGURATION, "no configuration file found; specify one with -c FILE"));
             try {
                 SavedFlags.save(context.loader(), request, file);
             } catch (IOException e) {
-                throw new CommandFailure(file + " is not changed: " + IoErrorText.text(e)
+                throw new CommandFailure(file + " was not changed: " + IoErrorText.text(e)
                         + (e instanceof AccessDeniedException ? "; run this with sudo" : ""));
             }
             context.out().println("Saved in " + file + ".");
@@ -101,7 +101,9 @@ record ConfigSetCommand(CommandContext context) {
         }
         if (flags.join().stream().anyMatch(Invitation::isMeant)) {
             throw new CommandFailure(
-                    ExitCode.USAGE, "an invitation works only once, so it is not saved; give it to lb or backend");
+                    ExitCode.USAGE,
+                    "an invitation works only once, so it is not saved; pass it to 'scrimp lb' or 'scrimp"
+                            + " backend'");
         }
         if (flags.acme().isPresent() && request.role().orElseThrow() == Role.BACKEND) {
             throw new CommandFailure(ExitCode.USAGE, "--acme is a flag of lb, not of backend");

@@ -23,8 +23,8 @@ record ExplainCommand(CommandContext context) {
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "explain",
-                "Says what the load balancer would do with a request, and why.\nShows port, certificate,"
-                        + " route, filters, and the endpoints that may get it. Sends no request.",
+                "Shows what the load balancer would do with a request, and why.\nLists the port,"
+                        + " certificate, route, filters and candidate endpoints. No request is sent.",
                 "",
                 "Example:  scrimp explain https://blog.example.com/posts",
                 "          scrimp explain blog.example.com -H 'Cookie: session=7'",
@@ -32,7 +32,10 @@ record ExplainCommand(CommandContext context) {
                 "Exit code 0 means that an application gets the request, 1 that it does not.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<Optional<String>> url = CommandSpecs.argument(
-                spec, "URL", true, "http://, https://, tcp:// or udp://. Without it, http:// is meant");
+                spec,
+                "URL",
+                true,
+                "URL that starts with http://, https://, tcp:// or udp://. The default scheme is http://");
         Supplier<Optional<String>> method = CommandSpecs.option(spec, "METHOD", "Default: GET", "-X", "--method");
         OptionSpec headers = OptionSpec.builder("-H", "--header")
                 .paramLabel("'NAME: VALUE'")
@@ -43,7 +46,7 @@ record ExplainCommand(CommandContext context) {
         spec.addOption(headers);
         Supplier<Optional<String>> client =
                 CommandSpecs.option(spec, "ADDRESS", "IP address of the client. Default: 127.0.0.1", "--client");
-        BooleanSupplier json = CommandSpecs.flag(spec, "Prints the answer of the admin API", "--json");
+        BooleanSupplier json = CommandSpecs.flag(spec, "Prints the JSON response of the admin API", "--json");
         return CommandSpecs.runs(spec, () -> {
             String asked = url.get().orElseThrow();
             List<String> lines = CommandSpecs.<List<String>>value(headers).orElse(List.of());
@@ -62,9 +65,9 @@ record ExplainCommand(CommandContext context) {
 
     private int explain(ProcessApi process, String target, boolean json) {
         JsonNode explanation = process.find(target)
-                .orElseThrow(() -> new CommandFailure(
-                        process.address() + " is no load balancer of this version; run this where one runs, or name its"
-                                + " address with --admin-address"));
+                .orElseThrow(() -> new CommandFailure(process.address()
+                        + " is not a load balancer, or runs a different version; run this command on a load"
+                        + " balancer, or specify its address with --admin-address"));
         ExplainReport report = ProcessApi.bind(explanation, ExplainReport.class);
         if (json) {
             context.out().println(explanation.toPrettyString());

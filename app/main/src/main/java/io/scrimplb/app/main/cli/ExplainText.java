@@ -87,7 +87,7 @@ final class ExplainText {
             printEndpoints(balancing.endpoints());
         }
         if (balancing.waiting() > 0) {
-            line("waiting", balancing.waiting() + " requests wait for an endpoint");
+            line("waiting", balancing.waiting() + " requests are waiting for an endpoint");
         }
     }
 

@@ -29,7 +29,7 @@ record HealthcheckCommand(CommandContext context) {
         List<Answer> answers =
                 search.ofFirstRole().stream().map(HealthcheckCommand::ask).toList();
         if (answers.isEmpty()) {
-            answers = List.of(new Answer(false, "not ready: no process answers at " + search.places()));
+            answers = List.of(new Answer(false, "not ready: no process responds at " + search.places()));
         }
         answers.forEach(answer -> (answer.ready() ? context.out() : context.err()).println(answer.line()));
         return answers.stream().allMatch(Answer::ready) ? ExitCode.OK : ExitCode.FAILURE;
@@ -59,7 +59,7 @@ record HealthcheckCommand(CommandContext context) {
                             false, "not ready: " + process.address() + " answers " + reply.status() + reason(reply));
         } catch (IOException failed) {
             return new Answer(
-                    false, "not ready: " + process.address() + " does not answer (" + IoErrorText.text(failed) + ")");
+                    false, "not ready: " + process.address() + " does not respond (" + IoErrorText.text(failed) + ")");
         }
     }
 }

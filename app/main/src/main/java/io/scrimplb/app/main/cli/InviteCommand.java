@@ -30,10 +30,10 @@ record InviteCommand(CommandContext context) {
                 "           scrimp invite shop1 --domains shop.example.com",
                 "           scrimp invite --role lb",
                 "",
-                "The machine then keeps a credential of its own, until 'scrimp revoke NAME'.");
+                "The machine gets its own credential, which is valid until 'scrimp revoke NAME'.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<Optional<String>> name = CommandSpecs.argument(
-                spec, "NAME", false, "What the machine is called in the cluster. Default: its host name");
+                spec, "NAME", false, "Name of the machine in the cluster. Default: its host name");
         // The key is the name of the field in the request.
         Map<String, OptionSpec> options = new LinkedHashMap<>();
         options.put(
@@ -54,7 +54,8 @@ record InviteCommand(CommandContext context) {
                         spec,
                         "--host",
                         "HOST[:PORT][,...]",
-                        "Where the machine reaches the load balancers. Default: the addresses that they advertise",
+                        "Addresses at which the machine reaches the load balancers. Default: the addresses"
+                                + " that they advertise",
                         TokenFlags::hosts));
         return CommandSpecs.runs(spec, () -> {
             ObjectNode request = JsonNodeFactory.instance.objectNode();
@@ -74,9 +75,10 @@ record InviteCommand(CommandContext context) {
         if (stored.provisional()) {
             context.err().println("Warning: " + stored.message());
         }
-        context.hint("\nRun this on the other machine within "
-                + request.path("ttl").asText("1h")
-                + (role == Role.BACKEND ? ", and add its applications: --app blog=8081,blog.example.com" : "")
-                + "\nIt has to reach " + String.join(" or ", invited.hosts()) + "; --host names another address.");
+        context.hint(
+                "\nRun this on the other machine within " + request.path("ttl").asText("1h")
+                        + (role == Role.BACKEND ? ", and add its applications: --app blog=8081,blog.example.com" : "")
+                        + "\nThat machine must be able to reach " + String.join(" or ", invited.hosts())
+                        + "; use --host for another address.");
     }
 }

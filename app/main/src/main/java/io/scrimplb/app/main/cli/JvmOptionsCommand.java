@@ -26,8 +26,9 @@ record JvmOptionsCommand(CommandContext context) {
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "jvm-options",
-                "Prints options for java that keep a process small.\nThey keep a load balancer within limits.memory. A"
-                        + " running JVM cannot change its heap limit, so they have to be known before it starts.",
+                "Prints JVM options that reduce memory use.\nThey keep a load balancer within"
+                        + " limits.memory. A running JVM cannot change its heap limit, so the options must be passed"
+                        + " at startup.",
                 "",
                 "Example:  java $(java -jar scrimp-proxy.jar jvm-options lb) \\",
                 "              -jar scrimp-proxy.jar lb");
@@ -44,8 +45,8 @@ record JvmOptionsCommand(CommandContext context) {
         Supplier<Optional<Path>> directory = CommandSpecs.option(
                 spec,
                 "DIRECTORY",
-                "Also starts faster: keeps the program's classes there in the form that the JVM uses. Creates"
-                        + " that file first if there is none for this jar and this JVM, which takes some seconds",
+                "Speeds up startup by keeping a class data archive in this directory. If there is no"
+                        + " archive for this jar and JVM, one is created first, which takes a few seconds",
                 Path::of,
                 "--archive");
         return CommandSpecs.runs(spec, () -> {
@@ -62,7 +63,7 @@ record JvmOptionsCommand(CommandContext context) {
         return switch (text) {
             case "lb" -> Role.LOAD_BALANCER;
             case "backend" -> Role.BACKEND;
-            default -> throw new IllegalArgumentException("'" + text + "' is no role; use lb or backend");
+            default -> throw new IllegalArgumentException("'" + text + "' is not a role; use lb or backend");
         };
     }
 
@@ -83,7 +84,7 @@ record JvmOptionsCommand(CommandContext context) {
 
         try {
             if (directory.toString().matches(".*\\s.*")) {
-                throw new IOException("its path has a blank, which the shell would split");
+                throw new IOException("its path contains a space, which the shell would split");
             }
             if (!Files.isRegularFile(jar)) {
                 throw new IOException("the program does not run from a jar");
@@ -92,7 +93,9 @@ record JvmOptionsCommand(CommandContext context) {
             archive.ensure();
             return archive.options();
         } catch (IOException e) {
-            context.err().println("scrimp: no archive of classes in " + directory + ": " + CommandSpecs.oneLine(e));
+            context.err()
+                    .println(
+                            "scrimp: cannot use a class data archive in " + directory + ": " + CommandSpecs.oneLine(e));
             return List.of();
         }
     }

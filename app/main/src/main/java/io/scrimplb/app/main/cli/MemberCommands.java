@@ -37,10 +37,7 @@ record MemberCommands(CommandContext context) {
 
     CommandSpec members() {
         CommandSpec spec = CommandSpecs.create(
-                "members",
-                "Lists the machines of the cluster, also those that are away.",
-                "",
-                "Example:  scrimp members");
+                "members", "Lists the machines in the cluster, including absent ones.", "", "Example:  scrimp members");
         return listing(spec, MACHINES, answer -> {
             TextTable table =
                     new TextTable("NAME", "ROLE", "STATE", "ADDRESS", "PATH", "VERSION", "JOINED BY", "ID", "LIMITS");
@@ -102,11 +99,11 @@ record MemberCommands(CommandContext context) {
     CommandSpec revoke() {
         CommandSpec spec = CommandSpecs.create(
                 "revoke",
-                "Ends the access of a machine, a token, a session or an invitation.",
+                "Revokes a machine, a token, a session or an invitation.",
                 "",
                 "Example:  scrimp revoke web1",
                 "",
-                "Its connections, tunnels and routes end on all load balancers. If it has the",
+                "All load balancers drop its connections, tunnels and routes. If it knows the",
                 "cluster secret, the other members get a new one.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<Optional<String>> name = CommandSpecs.argument(
@@ -127,12 +124,13 @@ record MemberCommands(CommandContext context) {
     CommandSpec rotate() {
         CommandSpec spec = CommandSpecs.create(
                 "rotate",
-                "Gives the running cluster a new secret, and says who still lacks it.",
+                "Rotates the cluster secret, and lists the members that still lack it.",
                 "",
                 "Example:  scrimp secret rotate",
                 "",
-                "Nothing restarts. Machines and listed tokens go on working; whoever has only",
-                "the old secret is out. It exits with 1 if a connected member has not changed.");
+                "No restart is needed. Machines and listed tokens keep working, but the old",
+                "secret alone no longer grants access. Exit code 1 means that a connected member",
+                "has not switched to the new secret.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         return CommandSpecs.runs(spec, () -> {
             ProcessApi process = context.loadBalancer(flags);
@@ -153,11 +151,12 @@ record MemberCommands(CommandContext context) {
         out.println("The cluster has a new secret. These members use it: " + names(machines, MachineEntry.UP));
         String late = names(machines, MachineEntry.OLD_SECRET);
         if (!late.isEmpty()) {
-            out.println("These still lack it, and lose their connections until they have it; see their log: " + late);
+            out.println(
+                    "These members do not have it yet, and are disconnected until they do; check their logs: " + late);
         }
         String away = names(machines, MachineEntry.AWAY);
         if (!away.isEmpty()) {
-            out.println("These are away and still lack it; they get it when they return: " + away);
+            out.println("These members are absent, and will get it when they return: " + away);
         }
         int tokens = process.get(CredentialResources.TOKENS, CredentialResources.Tokens.class)
                 .tokens()
@@ -165,9 +164,9 @@ record MemberCommands(CommandContext context) {
         if (tokens > 0) {
             out.println("Tokens and invitations that stay valid: " + tokens + "; 'scrimp token list' shows them.");
         }
-        out.println(
-                "If the old secret has leaked, revoke what you do not know among these, and start those that are away. A backend that has only the old secret and"
-                        + " is not named here needs an invitation.");
+        out.println("If the old secret has leaked, revoke any entries above that you do not recognize, and"
+                + " start the absent members. A backend that has only the old secret and is not listed here"
+                + " needs an invitation.");
         return late.isEmpty() ? ExitCode.OK : ExitCode.FAILURE;
     }
 

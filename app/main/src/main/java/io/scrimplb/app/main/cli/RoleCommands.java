@@ -37,7 +37,7 @@ record RoleCommands(CommandContext context) {
                 .withAdminAddress();
         OptionSpec replace = OptionSpec.builder("--replace")
                 .description("Takes over from the load balancer that runs with the same state-dir, without losing a"
-                        + " connection. If this one cannot start, the other one goes on")
+                        + " connection. If the new process cannot start, the old one keeps running")
                 .build();
         spec.addOption(replace);
         return CommandSpecs.runs(spec, () -> {
@@ -86,7 +86,8 @@ record RoleCommands(CommandContext context) {
                 "Runs a load balancer and two small backends on this machine.",
                 "",
                 "Example:  scrimp demo",
-                "It prints a URL to try and one thing to break, and sends a few requests of its own. Ctrl-C ends it.");
+                "It prints a URL to try and a way to simulate a crash, and sends a few requests itself."
+                        + " Press Ctrl-C to stop it.");
         return CommandSpecs.runs(spec, () -> context.roles().runDemo());
     }
 
@@ -95,7 +96,7 @@ record RoleCommands(CommandContext context) {
                 .info(
                         "with --acme you accept the terms of {}",
                         ordering.authorityHost()
-                                .map(host -> "the authority at " + host)
+                                .map(host -> "the CA at " + host)
                                 .orElse("Let's Encrypt: https://letsencrypt.org/repository/"));
     }
 
@@ -105,9 +106,8 @@ record RoleCommands(CommandContext context) {
                 && Runtime.getRuntime().maxMemory()
                         > MemoryPlan.of(Role.LOAD_BALANCER, limit, 0).heapBytes()) {
             LoggerFactory.getLogger(RoleCommands.class)
-                    .warn(
-                            "this JVM does not keep to limits.memory: start it with the options that 'scrimp jvm-options lb'"
-                                    + " prints");
+                    .warn("this JVM is not restricted to limits.memory: start it with the options that"
+                            + " 'scrimp jvm-options lb' prints");
         }
     }
 }

@@ -31,7 +31,7 @@ final class ScrimpProgram {
     private static final List<String> GROUPS = List.of(
             "Run: lb backend demo",
             "Applications: add list show edit remove deploy",
-            "Look: status console logs top explain doctor",
+            "Inspect: status console logs top explain doctor",
             "Machines: invite members revoke backup restore");
 
     /** The commands that belong to no feature module. */
@@ -117,7 +117,8 @@ final class ScrimpProgram {
                 "a command is missing; begin with lb, backend, add, status or demo",
                 "One machine:  scrimp lb --app blog=3000,blog.example.com --acme me@example.com",
                 "Another one:  scrimp invite      (prints the command to paste there)",
-                "Exit codes:   0 success, 1 failure, 2 wrong usage, 3 wrong configuration, 4 a port cannot be used");
+                "Exit codes:   0 success, 1 failure, 2 usage error, 3 invalid configuration, 4 a port"
+                        + " cannot be used");
         top.versionProvider(() -> new String[] {"scrimp " + Version.current()});
         top.addOption(OptionSpec.builder("-V", "--version")
                 .versionHelp(true)
@@ -187,7 +188,7 @@ final class ScrimpProgram {
             case "token" ->
                 CommandSpecs.group(
                                 "token",
-                                "Makes and lists tokens for automatic scaling and the admin API.",
+                                "Creates and lists tokens for automatic scaling and the admin API.",
                                 "a command is missing; use 'scrimp token create' or 'scrimp token list'",
                                 "",
                                 "Example:  scrimp token create --domains '*.example.com' --ttl 1h")

@@ -11,9 +11,9 @@ record SecretCommand(CommandContext context) {
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "secret",
-                "Prints a new cluster secret, or rotates the present one.",
+                "Prints a new cluster secret, or rotates the current one.",
                 "",
-                "You need this only if you configure the secret yourself: 'scrimp lb' makes one,",
+                "You need this only to set the secret yourself: 'scrimp lb' generates one,",
                 "and 'scrimp invite' adds machines without it.",
                 "",
                 "Example:  scrimp secret > secret.txt",
@@ -23,9 +23,9 @@ record SecretCommand(CommandContext context) {
                 "backend may do, invite it instead: scrimp invite --help");
         return CommandSpecs.runs(spec, () -> {
             context.out().println(ClusterSecret.generate().reveal());
-            context.hint(
-                    "Give this secret to every member: as cluster-secret in its configuration, as SCRIMP_CLUSTER_SECRET, or in"
-                            + " a file that SCRIMP_CLUSTER_SECRET_FILE names. It is not stored anywhere else.");
+            context.hint("Give this secret to every member: as cluster-secret in its configuration, as"
+                    + " SCRIMP_CLUSTER_SECRET, or in a file named by SCRIMP_CLUSTER_SECRET_FILE. It is not"
+                    + " stored anywhere else.");
             return ExitCode.OK;
         });
     }

@@ -56,10 +56,11 @@ final class TokenCreateCommand {
                 "  scrimp token create --domains '*.example.com' --ports 443 --ttl 1h",
                 "  scrimp token create --role operator --name alice",
                 "",
-                "Any number of backends can join with one token, as automatic scaling needs it.",
-                "For one machine, use 'scrimp invite'. The others use the admin API: an operator",
-                "may do everything, a viewer only read, an announcer only announce applications.",
-                "Anyone who has a token can use it, until it expires or 'scrimp revoke' ends it.");
+                "Any number of backends can join with one token, which suits automatic scaling.",
+                "For one machine, use 'scrimp invite'. The other roles are for the admin API:",
+                "an operator has full access, a viewer has read-only access, and an announcer can",
+                "only announce applications.",
+                "Anyone who has a token can use it until it expires or you run 'scrimp revoke'.");
         this.flags = new ConfigFlags(spec);
         this.role = CommandSpecs.text(
                 spec,
@@ -68,7 +69,11 @@ final class TokenCreateCommand {
                 "backend, operator, viewer or announcer. Default: " + BACKEND,
                 TokenCreateCommand::access);
         this.name = CommandSpecs.text(
-                spec, "--name", "NAME", "Who uses the token, for lists and the history of changes", text -> text);
+                spec,
+                "--name",
+                "NAME",
+                "Name of the token's user, shown in lists and in the change history",
+                text -> text);
         this.limits = limits(spec);
         this.ttl = CommandSpecs.text(
                 spec,
@@ -88,7 +93,7 @@ final class TokenCreateCommand {
                         spec,
                         "--domains",
                         "DOMAIN[,...]",
-                        "Domains that may be claimed with it, such as '*.example.com'. Default: any",
+                        "Domains that the token may claim, such as '*.example.com'. Default: any",
                         TokenFlags::domains));
         limits.put(
                 "ports",
@@ -96,8 +101,8 @@ final class TokenCreateCommand {
                         spec,
                         "--ports",
                         "PORT[,...]",
-                        "Listen ports that may be used with it, such as 443,8000-8999. Naming a port allows raw TCP and UDP there. Default: all that the load balancer"
-                                + " allows",
+                        "Listen ports that the token may use, such as 443,8000-8999. Listing a port also"
+                                + " allows raw TCP and UDP on it. Default: all that the load balancer allows",
                         TokenFlags::ports));
         limits.put(
                 "addresses",
@@ -105,8 +110,8 @@ final class TokenCreateCommand {
                         spec,
                         "--addresses",
                         "ADDRESS[/BITS][,...]",
-                        "Where the applications may run, such as 10.0.0.0/24, besides the address from which it connects."
-                                + " Default: nowhere else",
+                        "Networks in which the applications may run, such as 10.0.0.0/24, in addition to"
+                                + " the address that the token's user connects from. Default: none",
                         TokenFlags::addresses));
         return limits;
     }
@@ -136,8 +141,9 @@ final class TokenCreateCommand {
         ClusterSecret secret = ClusterBootstrap.presentSecret(config.config())
                 .orElseThrow(() -> new CommandFailure(
                         ExitCode.CONFIGURATION,
-                        "a token needs the cluster secret: run this as the user of a load balancer or with sudo, use -c FILE with its"
-                                + " configuration, or set SCRIMP_CLUSTER_SECRET or SCRIMP_CLUSTER_SECRET_FILE"));
+                        "creating a token requires the cluster secret: run this as the load balancer's"
+                                + " user or with sudo, use -c FILE with its configuration, or set"
+                                + " SCRIMP_CLUSTER_SECRET or SCRIMP_CLUSTER_SECRET_FILE"));
         Claims claims = access.isPresent() && access.get() != Access.ANNOUNCE ? Claims.UNLIMITED : claims();
         Instant end = Clock.systemUTC()
                 .instant()
@@ -157,15 +163,16 @@ final class TokenCreateCommand {
         context.out().println(token);
         String listing = register(config, token)
                 ? ""
-                : " No load balancer here has listed it, so you can revoke it only after its first use.";
+                : " The token was not registered with a running load balancer, so you can revoke it only"
+                        + " after its first use.";
         warn(claims);
         context.hint((access.isPresent()
                         ? "It is valid until " + end + " at every load balancer of the cluster. HTTP clients send it as"
                                 + " 'Authorization: Bearer TOKEN'. Commands take it from admin-token or"
                                 + " SCRIMP_ADMIN_TOKEN."
                         : "A backend can join with this token until " + end
-                                + ". Give it to the backend as join-token in its"
-                                + " configuration, as SCRIMP_JOIN_TOKEN, or in a file that SCRIMP_JOIN_TOKEN_FILE names.")
+                                + ". Give it to the backend as join-token in its configuration, as"
+                                + " SCRIMP_JOIN_TOKEN, or in a file named by SCRIMP_JOIN_TOKEN_FILE.")
                 + listing);
         return ExitCode.OK;
     }
@@ -189,13 +196,13 @@ final class TokenCreateCommand {
     /** Refuses flags that would have no effect: they might be meant as a limit. */
     private void checkFlags(Optional<Access> access) {
         if (access.isPresent() && name.getValue() == null) {
-            throw usage("--name is missing; say who uses the token, such as --name alice");
+            throw usage("--name is missing; specify who uses the token, such as --name alice");
         }
         if (access.isPresent() && access.get() != Access.ANNOUNCE) {
             for (OptionSpec limit : limits.values()) {
                 if (limit.getValue() != null) {
-                    throw usage(limit.longestName() + " does not limit the role "
-                            + access.get().role() + "; it is for a backend or an announcer");
+                    throw usage(limit.longestName() + " does not apply to the role "
+                            + access.get().role() + "; it is only for a backend or an announcer");
                 }
             }
         }
@@ -214,15 +221,15 @@ final class TokenCreateCommand {
                     .println("Warning: without --domains, "
                             + (claims.isOperator()
                                     ? "and without --ports, the holder counts as one of your own machines: it can serve every application, and gets its settings."
-                                    : "the token allows every domain at its ports, unless others have it.")
-                            + " For somebody else, use --domains.");
+                                    : "the token can claim any domain on its ports that is not already taken.")
+                            + " If the token is for someone else, use --domains.");
         }
         claims.addresses().stream()
                 .filter(range -> range.prefixLength() == 0)
                 .findFirst()
                 .ifPresent(range -> context.err()
                         .println("Warning: --addresses " + range
-                                + " allows to direct requests to every host that the load balancer can reach."
+                                + " lets the holder direct requests to any host that the load balancer can reach."
                                 + " Use the network of the applications instead."));
     }
 

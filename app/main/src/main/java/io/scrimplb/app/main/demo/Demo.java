@@ -182,7 +182,7 @@ public final class Demo implements RunningRole {
     private void showBanner() {
         out.print("""
 
-                  Scrimp LB demo: one load balancer, two backends, nobody configured a route.
+                  Scrimp LB demo: one load balancer, two backends, and no configured routes.
 
                     URL       %1$s
                     try       for i in 1 2 3 4; do curl -s %1$s; done
@@ -231,7 +231,7 @@ public final class Demo implements RunningRole {
             try {
                 parts.get(i).close();
             } catch (Exception e) {
-                throw new IllegalStateException("the demo did not end cleanly", e);
+                throw new IllegalStateException("the demo did not shut down cleanly", e);
             }
         }
         try (var files = Files.walk(directory)) {

@@ -71,7 +71,7 @@ final class DemoApplication implements AutoCloseable {
         try {
             if (!closed) {
                 listen();
-                narrator.accept("The application on " + name + " runs again.");
+                narrator.accept("The application on " + name + " is running again.");
             }
         } catch (IOException portIsTaken) {
             supervisor.after(DOWNTIME, this::restart);
@@ -84,7 +84,7 @@ final class DemoApplication implements AutoCloseable {
         send(
                 exchange,
                 crashes
-                        ? "The application on " + name + " crashes now, and is back in " + DOWNTIME.toSeconds()
+                        ? "The application on " + name + " will now crash, and will be back in " + DOWNTIME.toSeconds()
                                 + " s.\n"
                         : "Hello from " + name + "! Answer " + answered.incrementAndGet() + ", request "
                                 + exchange.getRequestHeaders().getFirst("X-Request-Id") + "\n");

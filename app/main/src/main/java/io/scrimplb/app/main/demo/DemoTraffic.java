@@ -47,8 +47,9 @@ final class DemoTraffic implements AutoCloseable {
         }
         if (!answering.equals(lastAnswering) && !Thread.currentThread().isInterrupted()) {
             lastAnswering = answering;
-            narrator.accept("Answers come from " + (answering.isEmpty() ? "nobody" : String.join(" and ", answering))
-                    + ". Requests so far: " + sent + ", failed: " + failed + ".");
+            narrator.accept(
+                    "Responses are coming from " + (answering.isEmpty() ? "nobody" : String.join(" and ", answering))
+                            + ". Requests so far: " + sent + ", failed: " + failed + ".");
         }
     }
 

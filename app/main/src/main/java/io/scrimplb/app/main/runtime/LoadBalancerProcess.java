@@ -133,7 +133,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
 
     private static StartException failure(String why) {
         return new StartException(
-                StartException.Kind.FAILED, "the running load balancer is not replaced and goes on: " + why);
+                StartException.Kind.FAILED, "the running load balancer was not replaced and keeps running: " + why);
     }
 
     private static LoadBalancer replace(LoadedConfig config, RunningProcess before, SignalLoop signals)
@@ -143,7 +143,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             String missing = SocketApi.EPOLL.missing();
             if (missing != null || !EPOLL.contains(transport)) {
                 before.abort("the new process does not use epoll");
-                throw failure("only the transport epoll can take over its sockets"
+                throw failure("only the epoll transport can take over its sockets"
                         + (missing == null ? "; restart it instead" : ", and it cannot be used: " + missing));
             }
             WarmUp.beforeReplacing(config.config().loadBalancer().tls().on());
@@ -179,7 +179,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                 }
                 checkServes(next, handedOver);
                 if (before.wasReady() && !obstacles.isEmpty()) {
-                    throw failure("the new process does not get ready: " + String.join("; ", obstacles));
+                    throw failure("the new process did not become ready: " + String.join("; ", obstacles));
                 }
                 awaitFirstChecks(next);
             }
@@ -215,19 +215,18 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     private static void checkServes(LoadBalancer next, HandoverState before) throws StartException {
         // Static applications and remembered routes are served without a cluster too, so they prove nothing.
         if (!hasFoundCluster(next, before)) {
-            throw failure("with the new configuration no other member of the cluster is found, and it has "
+            throw failure("the new configuration finds no other cluster member, while the running process has "
                     + before.otherMembers()
-                    + "; check cluster-secret, cluster-name and the seeds, or if that is intended,"
-                    + " restart it instead");
+                    + "; check cluster-secret, cluster-name and the seeds, or if that is intended, restart it instead");
         }
         int applications = before.applications();
         int served = next.status().registry().served();
         if (served == 0 && applications > 0) {
-            throw failure("with the new configuration no application is found, and it serves " + applications
+            throw failure("the new configuration finds no application, while the running process serves " + applications
                     + "; if that is intended, restart it instead");
         }
         if (served < applications) {
-            log.warn("{} applications are served, and {} before", served, applications);
+            log.warn("serving {} applications; the previous process served {}", served, applications);
         }
     }
 
@@ -266,7 +265,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         }
         return running.proxy().handover().isSupported()
                 ? Optional.empty()
-                : Optional.of("only the transport epoll can pass on its sockets; restart it instead");
+                : Optional.of("only the epoll transport can hand over its sockets; restart it instead");
     }
 
     @Override
@@ -334,7 +333,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                 fault = e.toString();
             }
             if (!fault.equals(logged)) {
-                log.warn("{}; clients are served with the last routes, trying again", fault);
+                log.warn("{}; serving clients with the last known routes, and trying again", fault);
                 logged = fault;
             }
             LockSupport.parkNanos(RESUME_RETRY.after(attempt).toNanos());
@@ -372,7 +371,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         try {
             return datagrams.copy(state);
         } catch (IOException e) {
-            log.warn("UDP flows cannot be passed on, and begin anew: {}", IoErrorText.text(e));
+            log.warn("UDP flows cannot be handed over and will be restarted: {}", IoErrorText.text(e));
             return DatagramHandover.NONE;
         }
     }

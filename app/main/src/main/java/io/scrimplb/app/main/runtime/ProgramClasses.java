@@ -104,7 +104,7 @@ final class ProgramClasses {
                     .toList()
                     .forEach(name -> load(name, loader));
         } catch (IOException e) {
-            log.debug("the classes in {} could not be loaded early", program, e);
+            log.debug("cannot preload the classes in {}", program, e);
         }
     }
 
@@ -116,7 +116,7 @@ final class ProgramClasses {
         try {
             Class.forName(name, false, loader);
         } catch (ClassNotFoundException | LinkageError e) {
-            log.debug("class {} could not be loaded early", name, e);
+            log.debug("cannot preload class {}", name, e);
         }
     }
 }

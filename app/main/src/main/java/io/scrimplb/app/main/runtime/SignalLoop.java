@@ -30,7 +30,7 @@ public final class SignalLoop {
      * Signals that are ignored after a start with {@code nohup} or with {@code &} in a script, and what to use instead.
      */
     private static final Map<String, String> INSTEAD =
-            Map.of("HUP", "'kill -USR1 %d' reloads the configuration", "INT", "'kill %d' ends it");
+            Map.of("HUP", "'kill -USR1 %d' reloads the configuration", "INT", "'kill %d' stops it");
 
     /** Not while the role starts, when the processor has better things to do. */
     private static final long CLASSES_SECONDS = 5;
@@ -63,7 +63,7 @@ public final class SignalLoop {
         if (ending.compareAndSet(false, true)) {
             retire();
         } else {
-            log.warn("second signal: ending at once, requests in flight are cut off");
+            log.warn("second signal: exiting immediately and aborting requests in flight");
             Runtime.getRuntime().halt(FORCED);
         }
     }

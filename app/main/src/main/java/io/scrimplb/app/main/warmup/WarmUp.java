@@ -97,7 +97,7 @@ public final class WarmUp implements AutoCloseable {
             int answered = Worker.callOnce("warm-up", () -> proxy.warmUp(Duration.ofMillis(limitMillis)))
                     .get(limitMillis, TimeUnit.MILLISECONDS);
             log.debug(
-                    "warmed up by {} requests in {} ms",
+                    "warmed up with {} requests in {} ms",
                     answered,
                     TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun));
         } catch (InterruptedException e) {
@@ -270,7 +270,7 @@ public final class WarmUp implements AutoCloseable {
                 Socket connection = application.accept();
                 var unused = Worker.runOnce("warm-up-connection", () -> answer(connection));
             } catch (IOException e) {
-                log.debug("the warm-up is over: {}", e.getMessage());
+                log.debug("the warm-up stopped: {}", e.getMessage());
             }
         }
     }
@@ -288,7 +288,7 @@ public final class WarmUp implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            log.debug("a connection of the warm-up failed: {}", e.getMessage());
+            log.debug("a warm-up connection failed: {}", e.getMessage());
         }
     }
 

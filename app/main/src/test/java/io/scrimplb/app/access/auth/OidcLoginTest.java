@@ -538,7 +538,7 @@ class OidcLoginTest {
     @Test
     void aForeignProviderNeedsARule() throws IOException {
         assertThat(browser.open("https://world.test/").status()).isEqualTo(503);
-        await().until(() -> admin("status").contains("would let in everybody who has an account"));
+        await().until(() -> admin("status").contains("would admit everyone who has an account"));
     }
 
     @Test
@@ -554,7 +554,7 @@ class OidcLoginTest {
 
     @Test
     void aProviderBehindItsOwnLoginIsAProblem() {
-        await().until(() -> admin("status").contains("it is itself behind auth"));
+        await().until(() -> admin("status").contains("it is itself protected by the auth filter"));
     }
 
     @Test

@@ -154,7 +154,7 @@ class PebbleOrdersIT {
                 assertThat(hopeless.problems("nobody.test"))
                         .singleElement()
                         .asString()
-                        .contains("the authority says ")
+                        .contains("the CA says ")
                         .contains("tried again at ")
                         .doesNotContain("\n");
             });

@@ -72,9 +72,9 @@ class BadInputTest {
                 arguments("{\"port\": -1}", "1:10 port: must be a port from 0 to 65535, not \"-1\""),
                 arguments(
                         "{\"port\": true}",
-                        "1:10 port: expected port (0: any free one), not true; put it in quotes if it is a string"),
-                arguments("{\"port\": [1]}", "1:10 port: expected port (0: any free one), not a list"),
-                arguments("{\"port\": {}}", "1:10 port: expected port (0: any free one), not an object"),
+                        "1:10 port: expected port (0: any free port), not true; put it in quotes if it is a string"),
+                arguments("{\"port\": [1]}", "1:10 port: expected port (0: any free port), not a list"),
+                arguments("{\"port\": {}}", "1:10 port: expected port (0: any free port), not an object"),
                 arguments(
                         "{\"port\": 1, \"port\": 2}", "1:13 port: duplicate key; it is already set at scrimp.json:1:2"),
                 arguments("{\"lb\": \"maybe\"}", "1:8 lb: must be true or false, not \"maybe\""),
@@ -98,8 +98,8 @@ class BadInputTest {
                         "1:20 cluster-secret: the environment variable SCRIMP_SECRET is not set"),
                 arguments(
                         "{\"cluster-name\": \"${no name}\"}",
-                        "1:18 cluster-name: \"${no name}\" is not the name of an environment variable; write $${ for"
-                                + " the text ${"),
+                        "1:18 cluster-name: \"${no name}\" is not the name of an environment variable; write $${"
+                                + " for a literal ${"),
                 arguments("{\"provider\": \"s4\"}", "1:14 provider: unknown provider \"s4\" (did you mean \"s3\"?)"),
                 arguments(
                         "{\"provider\": \"consul\"}",
@@ -115,7 +115,7 @@ class BadInputTest {
                         "1:43 provider-config.ip: unknown key; this object has no keys"),
                 arguments(
                         "{\"provider\": \"manual\", \"provider-config\": {\"port\": 1}}",
-                        "1:43 provider-config: the provider manual needs ip or addresses; set one of the two"),
+                        "1:43 provider-config: the manual provider requires either ip or addresses"),
                 arguments(
                         "{\"provider\": \"manual\", \"provider-config\": {\"ip\": \"a:b:c\"}}",
                         "1:50 provider-config.ip: must be host:port such as 10.0.0.7:8080 or [fd00::7]:8080, not"
@@ -200,7 +200,7 @@ class BadInputTest {
                         "1:26 load-balancer-config: expected an object { … }, not a list"),
                 arguments(
                         "{\"load-balancer-config\": {\"push-jitter\": \"1s\", \"jitter\": \"2s\"}}",
-                        "1:48 load-balancer-config.jitter: is another name for a key that is set here too; keep"
+                        "1:48 load-balancer-config.jitter: is an alias of another key that is also set; keep only"
                                 + " \"push-jitter\""),
                 arguments(
                         "{\"backend-config\": {\"applications\": [{\"application-port\": 1}]}}",
@@ -211,8 +211,8 @@ class BadInputTest {
                                 + " \"http\"?)"),
                 arguments(
                         app("\"protocol\": \"tcp\""),
-                        "1:87 backend-config.applications[0].listen-port: is required with protocol tcp, because only"
-                                + " the port tells TCP applications apart"),
+                        "1:87 backend-config.applications[0].listen-port: is required with protocol tcp, because"
+                                + " TCP applications are distinguished only by their port"),
                 arguments(
                         app("\"paths\": [\"blog\"]"),
                         "1:85 backend-config.applications[0].paths[0]: must start with /, not \"blog\""),
@@ -340,7 +340,7 @@ class BadInputTest {
                         .as(Role.BACKEND)
                         .problems())
                 .containsExactly(
-                        "provider: is required, so that a backend finds its load balancer: use --join HOST[:PORT], or"
+                        "provider: is required for a backend to find its load balancer: use --join HOST[:PORT], or"
                                 + " set provider to one of manual, file, s3, http, dns");
     }
 

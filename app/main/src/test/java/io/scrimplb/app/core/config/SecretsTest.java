@@ -216,8 +216,8 @@ class SecretsTest {
 
         assertThat(backend().with("SCRIMP_JOIN_TOKEN", over).load().warnings())
                 .containsExactly(
-                        "join-token expired at 2026-01-02T03:04:05Z by the clock of this machine; if the clock of the"
-                                + " load balancer agrees, create a new token there with 'scrimp token create'");
+                        "join-token expired at 2026-01-02T03:04:05Z according to this machine's clock; if the load"
+                                + " balancer's clock agrees, create a new token there with 'scrimp token create'");
         assertThat(backend().with("SCRIMP_JOIN_TOKEN", TOKEN.reveal()).load().warnings())
                 .isEmpty();
     }
@@ -373,6 +373,6 @@ class SecretsTest {
                 .with(parents + "PROVIDER_CONFIG_IP", "10.0.0.1")
                 .with(parents + "TUNNEL", "on");
 
-        assertThat(loading.problems()).singleElement().asString().contains("needs join-token or cluster-secret");
+        assertThat(loading.problems()).singleElement().asString().contains("requires join-token or cluster-secret");
     }
 }

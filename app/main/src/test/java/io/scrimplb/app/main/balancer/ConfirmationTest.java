@@ -77,7 +77,7 @@ final class ConfirmationTest {
         assertThat(takesAway(put, redirect("'domains': 'x.w.test'")))
                 .containsExactly("any loses http://x.w.test/ to new", "!");
         assertThat(takesAway("PUT" + CONFIG + "static-backends/blog", redirect("'domains': 'free.test'")))
-                .anyMatch(line -> line.startsWith("blog exists already"))
+                .anyMatch(line -> line.startsWith("blog already exists;"))
                 .contains("!");
         assertThat(takesAway("PUT" + CONFIG + "static-backends/any", redirect("'domains': 'free.test'")))
                 .contains("any is no longer served at http://*.w.test/", "!");

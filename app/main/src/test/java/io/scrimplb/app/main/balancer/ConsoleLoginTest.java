@@ -358,10 +358,10 @@ final class ConsoleLoginTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
             operators: {emails: a@a.test}               | login: is required
-            login: other, operators: {emails: a@a.test} | is not among logins
-            login: sso                                  | lets nobody in
-            login: far, operators: {groups: admins}     | domains of that login cover
-            login: path, operators: {groups: admins}    | a whole URL on another domain
+            login: other, operators: {emails: a@a.test} | is not defined in logins
+            login: sso                                  | does not admit any user
+            login: far, operators: {groups: admins}     | covered by the login's domains
+            login: path, operators: {groups: admins}    | a full URL on another domain
             viewers: {users: {anna: secret}}            | is not a bcrypt hash
             """)
     void aLoginThatCannotWorkIsAMistakeInTheFile(String keys, String message) {

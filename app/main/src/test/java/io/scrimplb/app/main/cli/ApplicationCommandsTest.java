@@ -183,7 +183,7 @@ class ApplicationCommandsTest {
 
     @Test
     void theCommandConsolePrintsALinkToTheAdminAddressAndTheTunnelForIt() throws Exception {
-        assertThat(scrimp("console")).contains("logs nobody in").doesNotContain("#");
+        assertThat(scrimp("console")).contains("does not log you in").doesNotContain("#");
         balancer.close();
         configure("cluster-secret: " + ClusterSecret.generate().reveal());
         startBalancer();
@@ -212,7 +212,7 @@ class ApplicationCommandsTest {
                 .contains("allowed-listen-ports");
         assertThat(scrimp("add", "other=" + directory + ",b.test"))
                 .startsWith("1 ")
-                .contains("would publish the state directory");
+                .contains("would expose the state directory");
         assertThat(scrimp("add", "other=x")).startsWith("2 ");
         assertThat(scrimp("remove", "site")).startsWith("1 ").contains("lb.yaml:8");
 
@@ -319,7 +319,7 @@ class ApplicationCommandsTest {
 
         assertThat(scrimp("add", "wiki", "--allow", "nonsense"))
                 .startsWith("1 ")
-                .contains("wiki is not changed", "nonsense");
+                .contains("wiki was not changed", "nonsense");
         assertThat(scrimp("add", "wiki", "--spa")).startsWith("2 ").contains("need a directory");
         assertThat(put("wiki", "{\"text\": \"{name: other, port: 1}\"}").text()).contains("no longer define wiki");
         assertThat(put("wiki", "{\"text\": \"{port: 1}\", \"revision\": \"old\"}")
@@ -441,7 +441,7 @@ class ApplicationCommandsTest {
                         Optional.of(TOKEN))
                 .get(LocalApplicationResources.PATH + "/keys", PATIENCE);
 
-        assertThat(shown.text()).contains("has a mistake").doesNotContain("hunter2");
+        assertThat(shown.text()).contains("contains an error").doesNotContain("hunter2");
         assertThat(other).content().contains("hunter2");
         assertThat(scrimp("add", "large=" + wiki)).startsWith("1 ").contains("cannot be read");
     }
@@ -471,8 +471,12 @@ class ApplicationCommandsTest {
         Files.writeString(apps.resolve("second.yaml"), "{name: shop, port: 3, domains: c.test}");
         startBalancer();
 
-        assertThat(scrimp("remove", "blog")).startsWith("1 ").contains("still served afterwards, as --app");
-        assertThat(scrimp("remove", "shop")).startsWith("1 ").contains("still served afterwards, as another file");
+        assertThat(scrimp("remove", "blog"))
+                .startsWith("1 ")
+                .contains("still served afterwards, using the definition in --app");
+        assertThat(scrimp("remove", "shop"))
+                .startsWith("1 ")
+                .contains("still served afterwards, using the definition in another file");
         assertThat(scrimp("remove", "--yes", "shop")).startsWith("0 ").contains("still served");
         assertThat(scrimp("remove", "shop")).startsWith("0 ").doesNotContain("still served");
     }
@@ -586,7 +590,7 @@ class ApplicationCommandsTest {
         assertThat(scrimp("add", "pages=" + apps + ",b.test")).startsWith("0 ");
         assertThat(scrimp("deploy", "pages", "--to", directory.toString()))
                 .startsWith("1 ")
-                .contains("would publish the state directory");
+                .contains("would expose the state directory");
     }
 
     @Test
@@ -633,7 +637,7 @@ class ApplicationCommandsTest {
     void reloadAppliesApplicationsAndNamesWhatNeedsARestart() throws Exception {
         configure("    - {name: wiki, port: " + wiki + ", domains: a.test, paths: /wiki}\ncluster-name: other");
         assertThat(scrimp("reload"))
-                .startsWith("0 only partly in force; these changes need a restart: cluster-name\n")
+                .startsWith("0 only partly in effect; these changes need a restart: cluster-name\n")
                 .contains("--replace");
         await().until(() -> get("/wiki").equals("wiki"));
 
@@ -739,7 +743,7 @@ class ApplicationCommandsTest {
 
     @Test
     void theFlagsOfALoadBalancerAreExplained() throws Exception {
-        assertThat(scrimp("lb", "--docker", "--no-docker")).startsWith("2 ").contains("contradict each other");
+        assertThat(scrimp("lb", "--docker", "--no-docker")).startsWith("2 ").contains("cannot be used together");
         assertThat(scrimp("config", "show", "--acme", "me@example.com"))
                 .contains("acme.agree-to-terms = true  # --acme");
     }

@@ -184,7 +184,7 @@ class CommandLineTest {
         assertThat(run("--help")).isZero();
         helps().map(line -> line.split(" ", 2)[0])
                 .forEach(name -> assertThat(out.toString()).containsPattern(" " + name + "[ ,\\n]"));
-        assertThat(out.toString()).containsSubsequence("Run:\n  lb ", "Look:\n  status ", "\n  logs ", "More");
+        assertThat(out.toString()).containsSubsequence("Run:\n  lb ", "Inspect:\n  status ", "\n  logs ", "More");
     }
 
     @ParameterizedTest
@@ -259,8 +259,9 @@ class CommandLineTest {
         assertThat(run("validate", "-c", file.toString())).isEqualTo(3);
         assertThat(err.toString().lines())
                 .containsExactly(
-                        file + ":1:54 load-balancer-config.certificates[0].chain: /nope.pem: no such file; check the"
-                                + " path (relative ones start at the working directory)",
+                        file
+                                + ":1:54 load-balancer-config.certificates[0].chain: /nope.pem: no such file; check the path"
+                                + " (relative paths start at the working directory)",
                         file + ":1:74 load-balancer-config.certificates[0].key: " + shortened(directory)
                                 + ": is a directory, not a file",
                         bad + ":1:1 application-port: is required");
@@ -279,13 +280,15 @@ class CommandLineTest {
                 .as(err.toString())
                 .isZero();
         assertThat(out.toString())
-                .contains("note: application wiki: auth names the login soo, which this load balancer does not have")
+                .contains("note: application wiki: auth refers to the login soo, which is not defined on this load"
+                        + " balancer")
                 .doesNotContain("application blog");
 
         assertThat(run("validate", "-c", write("backend.yaml", backend).toString()))
                 .isZero();
         assertThat(out.toString())
-                .contains("note: application blog: auth names the login sso, which cannot be checked with this file");
+                .contains("note: application blog: auth refers to the login sso, which cannot be verified from this"
+                        + " file");
     }
 
     @Test
@@ -297,14 +300,14 @@ class CommandLineTest {
 
         assertThat(run("validate", "-c", file.toString())).isEqualTo(3);
         assertThat(err.toString())
-                .startsWith(file + ":1:1 provider: is required, so that a backend finds its load balancer");
+                .startsWith(file + ":1:1 provider: is required for a backend to find its load balancer");
     }
 
     @Test
     void validationNeedsAFile() {
         assertThat(run("validate")).isEqualTo(3);
         assertThat(err.toString().lines())
-                .containsExactly("scrimp: no configuration file found; name one with scrimp validate -c FILE");
+                .containsExactly("scrimp: no configuration file found; specify one with scrimp validate -c FILE");
     }
 
     @Test
@@ -357,13 +360,13 @@ class CommandLineTest {
         assertThat(err.toString().lines())
                 .singleElement()
                 .asString()
-                .startsWith("not ready: no process answers at 127.0.0.1:" + free);
+                .startsWith("not ready: no process responds at 127.0.0.1:" + free);
     }
 
     @Test
     void healthcheckSaysWhereItHasLookedForASocket() {
         assertThat(run("healthcheck", "--admin-address", "off")).isEqualTo(1);
-        assertThat(err.toString().lines()).singleElement().asString().startsWith("not ready: no process answers at ");
+        assertThat(err.toString().lines()).singleElement().asString().startsWith("not ready: no process responds at ");
     }
 
     private static HttpServer readiness(int status) throws IOException {

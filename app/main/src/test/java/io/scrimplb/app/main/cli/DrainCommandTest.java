@@ -109,8 +109,7 @@ class DrainCommandTest {
         assertThat(run("--wait")).isEqualTo(1);
 
         assertThat(err.toString().strip())
-                .isEqualTo("scrimp: the time is up, and requests or connections are still in flight: 2 to blog, 1 to"
-                        + " shop");
+                .isEqualTo("scrimp: timed out with requests or connections still in flight: 2 to blog, 1 to shop");
     }
 
     @Test
@@ -118,11 +117,11 @@ class DrainCommandTest {
         environment.put("SCRIMP_BACKEND_CONFIG_TIMEOUTS_DRAIN", "100ms");
 
         assertThat(run("--wait")).isEqualTo(1);
-        assertThat(err.toString()).startsWith("scrimp: no answer from lb1, so requests may still be in flight");
+        assertThat(err.toString()).startsWith("scrimp: no response from lb1, so requests may still be in flight");
 
         tracker.viewChanged(new ClusterView(BACKEND, List.of(BACKEND), Set.of()));
         assertThat(run("--wait")).isEqualTo(1);
-        assertThat(err.toString()).contains("the backend sees no load balancer");
+        assertThat(err.toString()).contains("the backend is not connected to any load balancer");
     }
 
     @Test

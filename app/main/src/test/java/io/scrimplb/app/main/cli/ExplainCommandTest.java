@@ -117,13 +117,12 @@ class ExplainCommandTest {
                         route        blog.localhost/ -> blog
                                      not blog.localhost/shop -> shop, other path
                         application  blog
-                        balance      round-robin: one after another, in proportion to their weights
+                        balance      round-robin: each endpoint in turn, in proportion to its weight
                           ENDPOINT       WEIGHT  IN FLIGHT  SHARE
                           10.0.0.7:8081     200          0   67 %
                           10.0.0.8:8081     100          0   33 %
                           10.0.0.9:8081     100          0    0 %
-                            suspected since TIME: the cluster doubts that its member is
-                            still there
+                            suspected since TIME: its machine may have failed
                         result       goes to one of 2 endpoints of blog""");
         assertThat(out.toString().lines()).allMatch(line -> line.length() <= 80);
     }
@@ -132,7 +131,8 @@ class ExplainCommandTest {
     void theExitCodeTellsWhetherAnApplicationGetsTheRequest() {
         String shop = "http://blog.localhost" + port + "/shop";
         assertThat(run(shop)).isEqualTo(1);
-        assertThat(inOneLine()).contains("the load balancer answers 403: your address may not use this application");
+        assertThat(inOneLine())
+                .contains("the load balancer answers 403: your address is not allowed to access this application");
 
         assertThat(run(shop, "--client", "10.1.2.3")).isEqualTo(1);
         assertThat(inOneLine()).contains("waits up to 5.0 s for an endpoint of shop, then gets 503");
@@ -160,6 +160,6 @@ class ExplainCommandTest {
     void aBadHeaderIsAnErrorOfUsage() {
         assertThat(run("http://blog.localhost" + port + "/", "-H", "nonsense")).isEqualTo(2);
 
-        assertThat(err.toString()).contains("a header needs the form 'Name: value'");
+        assertThat(err.toString()).contains("a header must have the form 'Name: value'");
     }
 }

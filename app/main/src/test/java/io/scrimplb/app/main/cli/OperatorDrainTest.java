@@ -92,7 +92,7 @@ class OperatorDrainTest {
         assertThat(run("--backend", "web-1", "--undo", "--dry-run")).isZero();
 
         assertThat(changes).isEmpty();
-        assertThat(out.toString()).contains("nothing is changed yet", "- blog has no endpoint left");
+        assertThat(out.toString()).contains("nothing was changed", "- blog has no endpoint left");
         assertThat(run("--dry-run")).isEqualTo(2);
         assertThat(run("--backend", "web-1", "--dry-run", "--wait")).isEqualTo(2);
     }
@@ -117,7 +117,8 @@ class OperatorDrainTest {
     void doesNotClaimToUndoForOneBackendWhatAppliesToItsMachine() {
         documents.put("members/web-3", "{\"state\":\"draining\"}");
         assertThat(run("--backend", "web-3-c3", "--undo")).isEqualTo(1);
-        assertThat(err.toString()).contains("web-3 is drained with all its backends; use --undo with --backend web-3");
+        assertThat(err.toString())
+                .contains("all backends of web-3 are drained together; use --undo with --backend web-3");
         assertThat(changes).isEmpty();
     }
 
@@ -149,7 +150,7 @@ class OperatorDrainTest {
 
         assertThat(run("--backend", "web-1", "blog", "--undo")).isEqualTo(1);
         assertThat(err.toString())
-                .contains("web-1 is drained with all its applications; use --undo without an application");
+                .contains("all applications of web-1 are drained together; use --undo without an application name");
     }
 
     @Test
@@ -179,7 +180,7 @@ class OperatorDrainTest {
         assertThat(run("--backend", "web-9")).isEqualTo(1);
 
         assertThat(err.toString().strip())
-                .isEqualTo("scrimp: no backend is called web-9; there are web-1, web-2, web-3");
+                .isEqualTo("scrimp: there is no backend named web-9; there are web-1, web-2, web-3");
         assertThat(changes).isEmpty();
     }
 

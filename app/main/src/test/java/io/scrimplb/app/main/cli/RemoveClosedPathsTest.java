@@ -269,14 +269,14 @@ class RemoveClosedPathsTest {
                 assertThat(lb.scrimp("status").replaceAll("\\s+", " ")).contains("scrimp remove admin"));
         assertThat(lb.scrimp("remove", "admin"))
                 .startsWith("1 ")
-                .contains("is defined by", "would be deleted", "--yes");
+                .contains("has a definition in", "would be deleted", "--yes");
 
         Files.writeString(lb.file, Files.readString(lb.file).replace(inForce, ""));
         lb.startAgain();
         lb.awaitAdmin(CLOSED);
 
         assertThat(lb.scrimp("remove", "admin"))
-                .startsWith("0 let in the endpoints of admin that were left out")
+                .startsWith("0 admitted the excluded endpoints of admin")
                 .contains("with their own filters")
                 .doesNotContain("removed");
         lb.awaitAdmin(OPEN);

@@ -171,9 +171,9 @@ class SecretCommandsTest {
     void aTokenNeedsASecret() {
         assertThat(run("token", "create")).isEqualTo(3);
         assertThat(err.toString().lines())
-                .containsExactly(
-                        "scrimp: a token needs the cluster secret: run this as the user of a load balancer or with sudo, use -c FILE"
-                                + " with its configuration, or set SCRIMP_CLUSTER_SECRET or SCRIMP_CLUSTER_SECRET_FILE");
+                .containsExactly("scrimp: creating a token requires the cluster secret: run this as the load balancer's"
+                        + " user or with sudo, use -c FILE with its configuration, or set SCRIMP_CLUSTER_SECRET or"
+                        + " SCRIMP_CLUSTER_SECRET_FILE");
         assertThat(out.toString()).isEmpty();
     }
 
@@ -187,7 +187,8 @@ class SecretCommandsTest {
                 "--domains **.example.com | '--domains': must be a domain such as www.example.com or *.example.com, not \"**.example.com\"",
                 "--domains https://example.com | '--domains': must be a domain such as www.example.com or"
                         + " *.example.com, not \"https://example.com\"; leave out scheme, port and path",
-                "--domains a.example.com, | '--domains': \"a.example.com,\" has an empty element; remove a comma",
+                "--domains a.example.com, | '--domains': \"a.example.com,\" has an empty element; remove"
+                        + " the extra comma",
                 "--domains= | '--domains': is empty; omit the flag to allow all",
                 "--ports 0 | '--ports': must be a port from 1 to 65535, not \"0\"",
                 "--ports http | '--ports': must be a port from 1 to 65535, not \"http\"",
@@ -242,11 +243,12 @@ class SecretCommandsTest {
             delimiter = '|',
             quoteCharacter = '`',
             value = {
-                "--role operator | --name is missing; say who uses the token, such as --name alice",
-                "--name a/b | the name must have 1 to 64 letters, digits and . _ -",
-                "--role viewer --name a --domains a.example.com | --domains does not limit the role viewer; it is for a backend or an announcer",
-                "--role viewer --name local | the name local is for clients without a token of their own",
-                "--role viewer --name a/b | the name must have 1 to 64 letters, digits and . _ @ + -",
+                "--role operator | --name is missing; specify who uses the token, such as --name alice",
+                "--name a/b | the name must consist of 1 to 64 letters, digits and . _ -",
+                "--role viewer --name a --domains a.example.com | --domains does not apply to the role"
+                        + " viewer; it is only for a backend or an announcer",
+                "--role viewer --name local | the name local is reserved for clients without a token of" + " their own",
+                "--role viewer --name a/b | the name must consist of 1 to 64 letters, digits and . _ @ + -",
             })
     void flagsThatDoNotFitTheRoleAreAUsageError(String flags, String message) {
         environment.put("SCRIMP_CLUSTER_SECRET", SECRET.reveal());
@@ -267,7 +269,8 @@ class SecretCommandsTest {
             environment.put(variable, token);
             assertThat(run("backend", "--join", "127.0.0.1", "--app", "blog=1")).isEqualTo(3);
             assertThat(err.toString())
-                    .contains(variable, variable.equals("SCRIMP_ADMIN_TOKEN") ? "for clients" : "for the admin API")
+                    .contains(
+                            variable, variable.equals("SCRIMP_ADMIN_TOKEN") ? "is a client token" : "for the admin API")
                     .doesNotContain(token);
         }
     }
@@ -295,7 +298,7 @@ class SecretCommandsTest {
         assertThat(out.toString().lines())
                 .hasSize(2)
                 .last(InstanceOfAssertFactories.STRING)
-                .startsWith("note: join-token expired at 2026-01-02T03:04:05Z by");
+                .startsWith("note: join-token expired at 2026-01-02T03:04:05Z according to");
         assertThat(out.toString()).doesNotContain(over);
     }
 

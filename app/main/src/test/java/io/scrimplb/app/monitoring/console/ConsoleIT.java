@@ -368,14 +368,15 @@ class ConsoleIT {
         String judge = """
                 return import('/console/events.js').then(({ summary }) => summary([%s, ...Array.from({ length: 20 }, (_, i) =>
                   ['version-started', `application new-${i}`, `version 1.${i} started`]),
-                  ['requests-failing', 'application shop', '40 %% of the requests fail with status 500'],
+                  ['requests-failing', 'application shop', '40 %% of requests are failing with status 500'],
                 ].map(([kind, object, message], i) => ({ kind, object, message, time: new Date(1e12 - i * 6e4).toISOString() })))
                   .map(line => line.event.kind).join());""";
         String newest = "version-started,".repeat(7);
 
         assertThat(browser.run(judge.formatted("['version-started', 'application shop', 'version 2 started']")))
                 .isEqualTo(newest + "requests-failing");
-        assertThat(browser.run(judge.formatted("['requests-recovered', 'application shop', 'no more requests fail']")))
+        assertThat(browser.run(
+                        judge.formatted("['requests-recovered', 'application shop', 'requests stopped failing']")))
                 .isEqualTo("requests-recovered," + newest.substring(0, newest.length() - 1));
     }
 
@@ -402,7 +403,7 @@ class ConsoleIT {
         cluster.send("PATCH", "config/applications/wiki", "{\"endpoints\":{\"" + address + "\":{\"weight\":20}}}");
         browser.press("Set weight");
 
-        browser.awaitText("dialog [role=alert]", "Look at the effect again");
+        browser.awaitText("dialog [role=alert]", "Review the effects again");
         assertThat(cluster.send("GET", "config/applications/wiki", "")).contains("\"weight\":20");
         browser.press("Set weight");
         Browser.until("it is saved", () -> browser.text("dialog").isEmpty());
@@ -436,7 +437,7 @@ class ConsoleIT {
         cluster.add("orders");
         Browser.until("it is served", () -> served("orders").startsWith("HTTP/1.1 200"));
         go("/requests?application=orders&status=5xx");
-        browser.awaitText("#requests", "No recent request fits");
+        browser.awaitText("#requests", "No matching recent requests");
 
         assertThat(cluster.request("orders", "/broken/%3Cimg%20src=x%3E?secret=1"))
                 .isEqualTo(500);
@@ -456,7 +457,7 @@ class ConsoleIT {
         browser.run(
                 "return import('/console/actions.js').then(({ renew }) => renew({ name: 'a.test', 'not-after': '2030-01-01T00:00:00Z' }))");
         browser.press("Renew now");
-        browser.awaitText("dialog [role=alert]", "orders no certificates");
+        browser.awaitText("dialog [role=alert]", "does not order certificates");
         browser.press("Cancel");
     }
 

@@ -48,7 +48,7 @@ class OneMachineConsoleIT {
 
             browser.open(machine.url() + "#/apps/diary");
             browser.awaitText("#settings", "Defined in " + file);
-            browser.awaitText("#settings", "diary.test has a certificate until");
+            browser.awaitText("#settings", "diary.test has a certificate valid until");
             browser.press("Edit");
             assertShowsWithoutClusterTerms(browser, ".effects", "Nothing changes");
             browser.type("[name=allow]", "192.0.2.0/24");

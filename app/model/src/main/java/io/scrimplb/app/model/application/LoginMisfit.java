@@ -15,7 +15,7 @@ public record LoginMisfit(String fault, String remedy) {
     public static Optional<LoginMisfit> of(AuthSpec auth, Optional<LoginConfig> named) {
         if (named.isEmpty()) {
             return Optional.of(new LoginMisfit(
-                    "names the login " + auth.login() + ", which this load balancer does not have",
+                    "refers to the login " + auth.login() + ", which is not defined on this load balancer",
                     "add it to logins, or correct the name"));
         }
         LoginConfig login = named.get();
@@ -27,7 +27,7 @@ public record LoginMisfit(String fault, String remedy) {
         }
         if (!hasRules && login.hasForeignProvider()) {
             return Optional.of(new LoginMisfit(
-                    "would let in everybody who has an account at the provider of " + login.name(),
+                    "would admit everyone who has an account at the provider of " + login.name(),
                     "add emails or groups; \"emails\": \"*\" allows all of them"));
         }
         return Optional.empty();
@@ -36,7 +36,7 @@ public record LoginMisfit(String fault, String remedy) {
     /** For the hosts that a login does not cover. */
     public static LoginMisfit outside(LoginConfig login) {
         return new LoginMisfit(
-                "uses the login " + login.name() + " outside its domains", "add that to the domains of the login");
+                "uses the login " + login.name() + " outside its domains", "add the domain to the login's domains");
     }
 
     /**

@@ -102,7 +102,7 @@ public final class NetworkTypes {
             case "auto", "ipv4", "ipv6", "ec2", "dummy" -> {
                 if (colon >= 0) {
                     throw new BadValueException(
-                            "the resolver " + kind + " has no argument; remove the colon and the text after it");
+                            "the resolver " + kind + " takes no argument; remove the colon and the text after it");
                 }
                 yield kind;
             }
@@ -133,7 +133,7 @@ public final class NetworkTypes {
     }
 
     private static ScalarType<Integer> port(int lowest) {
-        return new ScalarType<>(lowest == 0 ? "port (0: any free one)" : "port", text -> {
+        return new ScalarType<>(lowest == 0 ? "port (0: any free port)" : "port", text -> {
             if (DIGITS.matcher(text).matches()) {
                 int port = Integer.parseInt(text);
                 if (port >= lowest && port <= HIGHEST_PORT) {

@@ -269,7 +269,7 @@ public final class SchemaReader {
                 problems.add(
                         entry.getValue().keyOrigin(),
                         writtenPath,
-                        "is another name for a key that is set here too; keep \"" + key.name() + "\"");
+                        "is an alias of another key that is also set; keep only \"" + key.name() + "\"");
             }
             ConfigNode value = entry.getValue().value();
             boolean isNull = value instanceof Scalar scalar && scalar.kind() == Kind.NULL;

@@ -88,7 +88,7 @@ public final class Values {
             }
             throw new IllegalStateException("cannot create " + record.getName(), e);
         } catch (ReflectiveOperationException | IllegalArgumentException e) {
-            throw new IllegalStateException(record.getName() + " does not fit the keys of " + path, e);
+            throw new IllegalStateException(record.getName() + " does not match the keys of " + path, e);
         }
     }
 

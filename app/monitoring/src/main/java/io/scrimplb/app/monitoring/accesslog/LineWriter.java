@@ -114,7 +114,7 @@ final class LineWriter {
         if (!failed) {
             failed = true;
             log.warn(
-                    "access log: {} cannot be written: {}; lines are dropped until it can",
+                    "access log: {} cannot be written: {}; lines are dropped until it is writable again",
                     target.name(),
                     IoErrorText.text(cause));
         }

@@ -32,7 +32,8 @@ public record LogQuery(
     /** @throws IllegalArgumentException if a number is out of range */
     public LogQuery {
         if (limit < 1 || limit > MAX_LIMIT || withinSeconds < 0) {
-            throw new IllegalArgumentException("limit is 1 to " + MAX_LIMIT + ", and within is a number of seconds");
+            throw new IllegalArgumentException(
+                    "'limit' must be between 1 and " + MAX_LIMIT + ", and 'within' must be a number of seconds");
         }
         filter = filter.toLowerCase(Locale.ROOT);
     }

@@ -192,9 +192,11 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
         long sum = overflowed.sum();
         boolean more = sum > overflowedBefore;
         if (more && !overflowing) {
-            LOG.warn("access log: records are dropped because it cannot be written fast enough; {} so far", sum);
+            LOG.warn(
+                    "access log: dropping records because the log cannot be written fast enough; {} dropped so far",
+                    sum);
         } else if (!more && overflowing) {
-            LOG.info("access log: no more records are dropped; {} were since the start", sum);
+            LOG.info("access log: no longer dropping records; {} were dropped since startup", sum);
         }
         overflowing = more;
         overflowedBefore = sum;

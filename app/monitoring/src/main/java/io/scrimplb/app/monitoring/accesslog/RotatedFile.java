@@ -82,7 +82,7 @@ final class RotatedFile implements LogTarget {
             limit = maxBytes;
         } catch (IOException e) {
             limit += maxBytes;
-            LOG.warn("access log: {} cannot be renamed and grows on: {}", file, IoErrorText.text(e));
+            LOG.warn("access log: {} cannot be renamed and will keep growing: {}", file, IoErrorText.text(e));
         }
     }
 

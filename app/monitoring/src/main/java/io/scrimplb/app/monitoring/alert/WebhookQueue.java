@@ -126,13 +126,14 @@ final class WebhookQueue {
         if (response.accepted()) {
             remove(message);
             if (problem != null && failed.isEmpty()) {
-                LOG.info("alerts reach {} again", host());
+                LOG.info("alerts are reaching {} again", host());
                 problem = null;
                 fault = "";
             }
             delivered.accept(message);
         } else if (response.isFinal()) {
-            LOG.warn("{} refuses an alert with {}{}. It is not sent again: {}", host(), reason, quote, message.text());
+            LOG.warn(
+                    "{} rejected an alert with {}{}. It will not be resent: {}", host(), reason, quote, message.text());
             report("refused " + reason, MonitoringProblem.WEBHOOK_REFUSED.about(host(), reason + quote));
             remove(message);
         } else {
@@ -167,7 +168,7 @@ final class WebhookQueue {
 
     private void retryAfter(Duration time, String reason, String quote) {
         if (report(reason, MonitoringProblem.WEBHOOK_UNAVAILABLE.about(host(), reason + quote))) {
-            LOG.warn("an alert does not reach {} and is sent again: {}{}", host(), reason, quote);
+            LOG.warn("an alert could not be delivered to {} and will be resent: {}{}", host(), reason, quote);
         }
         retries++;
         worker.after(time, () -> {

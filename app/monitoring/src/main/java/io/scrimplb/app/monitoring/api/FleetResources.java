@@ -75,7 +75,7 @@ public final class FleetResources {
     private JsonNode application(AdminRequest request) throws RequestRefusedException {
         return overview.application(Readings.limited("a name", request.variable("name")), Readings.span(request, DAY))
                 .orElseThrow(() -> new RequestRefusedException(
-                        404, "there is no application of that name; GET /api/v1/applications lists them"));
+                        404, "there is no application with that name; GET /api/v1/applications lists them"));
     }
 
     private JsonNode certificates(AdminRequest request) throws RequestRefusedException {
@@ -107,7 +107,7 @@ public final class FleetResources {
     private JsonNode log(AdminRequest request) throws RequestRefusedException {
         String status = Readings.text(request, "status");
         if (!status.matches("([1-5]xx)?")) {
-            throw new RequestRefusedException(400, "status has to be 2xx, 3xx, 4xx or 5xx");
+            throw new RequestRefusedException(400, "status must be 2xx, 3xx, 4xx or 5xx");
         }
         LogQuery query = new LogQuery(
                 Readings.text(request, "application"),
@@ -130,7 +130,7 @@ public final class FleetResources {
             Instant asked = !since.isEmpty() ? Instant.parse(since) : stream ? Instant.now() : Instant.EPOCH;
             after = asked.isBefore(Instant.EPOCH) ? Instant.EPOCH : asked;
         } catch (DateTimeParseException e) {
-            return Reply.text(400, "since has to be a time such as 2026-05-01T12:00:00Z");
+            return Reply.text(400, "since must be a time such as 2026-05-01T12:00:00Z");
         }
         return stream
                 ? Reply.events(client -> feed.subscribe(client::send, after))

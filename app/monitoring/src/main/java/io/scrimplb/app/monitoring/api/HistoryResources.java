@@ -33,7 +33,7 @@ public final class HistoryResources {
         String application = Readings.text(request, "application");
         String loadBalancer = Readings.text(request, "load-balancer");
         if (!application.isEmpty() && !loadBalancer.isEmpty()) {
-            throw new RequestRefusedException(400, "ask for an application or for a load-balancer, not for both");
+            throw new RequestRefusedException(400, "specify either application or load-balancer, not both");
         }
         Scope scope =
                 !application.isEmpty() ? Scope.APPLICATION : loadBalancer.isEmpty() ? Scope.FLEET : Scope.LOAD_BALANCER;

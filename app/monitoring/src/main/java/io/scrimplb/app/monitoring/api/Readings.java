@@ -58,7 +58,7 @@ final class Readings {
 
     static String limited(String name, String text) throws RequestRefusedException {
         if (text.length() > MAX_TEXT_CHARS) {
-            throw new RequestRefusedException(400, name + " may have " + MAX_TEXT_CHARS + " characters");
+            throw new RequestRefusedException(400, name + " must be at most " + MAX_TEXT_CHARS + " characters long");
         }
         return text;
     }
@@ -73,13 +73,13 @@ final class Readings {
         if (number < least || number > most) {
             throw new RequestRefusedException(
                     400,
-                    name + " has to be a number from " + least + (most == Integer.MAX_VALUE ? " on" : " to " + most));
+                    name + " must be a number from " + least + (most == Integer.MAX_VALUE ? " on" : " to " + most));
         }
         return (int) number;
     }
 
     static HistorySpan span(AdminRequest request, String usual) throws RequestRefusedException {
         return HistorySpan.of(request.parameter("span").orElse(usual))
-                .orElseThrow(() -> new RequestRefusedException(400, "span has to be 15m, 1h, 24h or 30d"));
+                .orElseThrow(() -> new RequestRefusedException(400, "span must be 15m, 1h, 24h or 30d"));
     }
 }

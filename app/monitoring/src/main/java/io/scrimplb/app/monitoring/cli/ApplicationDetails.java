@@ -77,7 +77,7 @@ final class ApplicationDetails {
         ApplicationEntry application = view.applications().get(0);
         return view.backend()
                 ? "This backend offers " + StatusSummary.nameAtBackend(application)
-                        + ". A load balancer knows its traffic and its other endpoints."
+                        + ". Run this command on a load balancer to see its traffic and its other endpoints."
                 : StatusSummary.trouble(view)
                         .orElse(application.name() + ": " + StatusSummary.state(view, application));
     }

@@ -38,15 +38,16 @@ public record DoctorCommand(CommandContext context) {
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "doctor",
-                "Looks for faults and says how to mend them.\nChecks the load balancer or backend on this machine and"
-                        + " what is around it: ports, firewalls, seeds, DNS, certificates, applications, clocks and"
-                        + " limits. If none runs here, checks whether it could start.",
+                "Diagnoses problems and suggests how to fix them.\nChecks the load balancer or backend on"
+                        + " this machine and its environment: ports, firewalls, seeds, DNS, certificates,"
+                        + " applications, clocks and limits. If no process is running, checks whether one could"
+                        + " start.",
                 "",
                 "Example:  scrimp doctor",
                 "          scrimp doctor -c scrimp.json || echo 'something is wrong'",
                 "",
-                "One line for each check: ok, ? (could not be checked), warning or FAULT.",
-                "Exit code 0 means no fault, 1 that there is one. It takes up to 8 seconds.");
+                "Prints one line per check: ok, ? (could not be checked), warning or FAULT.",
+                "Exits with 1 if it finds a fault, and otherwise with 0. Takes up to 8 seconds.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         return CommandSpecs.runs(spec, () -> examine(context.loader().load(flags.request(Optional.empty()))));
     }
@@ -77,9 +78,9 @@ public record DoctorCommand(CommandContext context) {
             AdminClient.Reply reply = process.requireOk(process.get("/api/v1/doctor", ANSWER));
             return JsonBinding.STANDARD.fromTree(reply.json(), Findings.class).checks();
         } catch (JsonProcessingException | JsonBindingException e) {
-            throw new CommandFailure(process.address() + " is no load balancer or backend");
+            throw new CommandFailure(process.address() + " is not a load balancer or backend");
         } catch (IOException e) {
-            throw new CommandFailure(process.address() + " does not answer; look at its log");
+            throw new CommandFailure(process.address() + " does not respond; check its log");
         }
     }
 

@@ -59,18 +59,18 @@ public final class LogsCommand {
         this.context = context;
         this.spec = CommandSpecs.create(
                 "logs",
-                "Shows the last requests at all load balancers.",
+                "Shows recent requests from all load balancers.",
                 "",
                 "Example:  scrimp logs blog -f",
                 "          scrimp logs --errors",
                 "",
-                "It needs no setting. Load balancers keep these requests only in memory, and of",
-                "a busy application only some. The key access-log writes all to a file.");
+                "No configuration is needed. Requests are kept in memory only, and are sampled",
+                "for busy applications. To write every request to a file, set access-log.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        this.application = CommandSpecs.argument(spec, "APP", false, "Only the requests to this application");
-        this.follow = CommandSpecs.flag(spec, "Goes on with new requests, until Ctrl-C", "-f", "--follow");
+        this.application = CommandSpecs.argument(spec, "APP", false, "Shows only requests to this application");
+        this.follow = CommandSpecs.flag(spec, "Keeps printing new requests until you press Ctrl-C", "-f", "--follow");
         this.errors = CommandSpecs.flag(
-                spec, "Only those that got a status of 500 or more, or no complete response", "--errors");
+                spec, "Shows only requests that got a status of 500 or more, or no complete response", "--errors");
         this.json = CommandSpecs.flag(spec, "Prints one JSON object for each request", "--json");
         Supplier<Optional<Integer>> lines = CommandSpecs.option(
                 spec,
@@ -101,7 +101,9 @@ public final class LogsCommand {
         print(past.subList(Math.max(0, past.size() - wanted), past.size()));
         if (past.isEmpty() && !follow.getAsBoolean()) {
             context.hint(
-                    errors.getAsBoolean() ? "No request has failed." : "No request yet. With -f this waits for some.");
+                    errors.getAsBoolean()
+                            ? "No request has failed."
+                            : "No requests yet. Use -f to wait for new requests.");
         }
         // An error of the output means that the program behind a pipe has ended.
         while (follow.getAsBoolean() && !context.out().checkError()) {
@@ -124,7 +126,10 @@ public final class LogsCommand {
                         + "&application=" + ProcessApi.encoded(application.get().orElse("")),
                 Log.class);
         List<String> unanswered = answer.unanswered();
-        warn(unanswered.isEmpty() ? "" : "the requests of " + unanswered.get(0) + " are missing: it does not answer");
+        warn(
+                unanswered.isEmpty()
+                        ? ""
+                        : "requests handled by " + unanswered.get(0) + " are missing, because it is not responding");
         List<RequestEntry> fresh = new ArrayList<>();
         for (RequestEntry request : answer.log()) {
             // With the time, because the serial numbers begin again after a restart.
@@ -167,6 +172,6 @@ public final class LogsCommand {
                         request.method(),
                         request.url(),
                         request.error() == null ? "" : "  " + request.error(),
-                        omitted > 0 ? "  (after " + omitted + " that were not kept)" : "");
+                        omitted > 0 ? "  (" + omitted + " earlier requests were not recorded)" : "");
     }
 }

@@ -31,18 +31,17 @@ public record StatusCommand(CommandContext context) {
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "status",
-                "Shows how the applications and the machines do.\nApplications with trouble come first, and each problem"
-                        + " has its cure. At a backend, shows what the backend knows.",
+                "Shows the status of applications and machines.\nApplications with problems are listed"
+                        + " first, and each problem comes with a hint. On a backend, shows only that backend's view.",
                 "",
                 "Example:  scrimp status",
                 "          scrimp status blog",
                 "          scrimp status --json | jq .summary",
                 "",
                 "'failing' means that clients get errors although endpoints pass their checks.",
-                "'needs attention' means that one of the listed problems is about it.");
+                "'needs attention' means that one of the listed problems affects the application.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        BooleanSupplier json =
-                CommandSpecs.flag(spec, "Prints all of it as JSON, also what does not fit on a screen", "--json");
+        BooleanSupplier json = CommandSpecs.flag(spec, "Prints the complete status as JSON", "--json");
         Supplier<Optional<String>> application = CommandSpecs.argument(
                 spec, "APP", false, "Shows the routes, endpoints and last failures of this application");
         return CommandSpecs.runs(
@@ -122,8 +121,7 @@ public record StatusCommand(CommandContext context) {
         }
         if (fleet.backend()) {
             out.println();
-            out.println("A backend does not know the traffic or other backends' applications. Ask a load balancer for"
-                    + " them.");
+            out.println("Run this command on a load balancer to see traffic and the applications of other backends.");
         }
     }
 

@@ -22,11 +22,11 @@ public record TopCommand(CommandContext context) {
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "top",
-                "Shows the traffic of the applications, renewed every second.\nAsks a load balancer.",
+                "Shows application traffic, refreshed every second.\nRequires a load balancer.",
                 "",
                 "Example:  scrimp top",
                 "",
-                "q or Ctrl-C ends it, n shows the endpoints, a the applications. r, e, 9 and f",
+                "Press q or Ctrl-C to quit, n for endpoints and a for applications. r, e, 9 and f",
                 "sort by requests, errors, 99th percentile and requests in flight.",
                 "If the output is not a terminal, it prints the table once.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
@@ -36,9 +36,8 @@ public record TopCommand(CommandContext context) {
     private int show(StatusReader reader) throws InterruptedException {
         TopTable table = new TopTable();
         if (reader.ofBackend()) {
-            throw new CommandFailure(
-                    "a backend does not know the traffic; run this at a load balancer, or name its address with"
-                            + " --admin-address");
+            throw new CommandFailure("a backend has no traffic statistics; run this on a load balancer, or specify its"
+                    + " address with --admin-address");
         }
         Status fleet = reader.traffic();
         if (context.interactive().getAsBoolean()) {
@@ -71,7 +70,7 @@ public record TopCommand(CommandContext context) {
                         failure = "";
                     } catch (CommandFailure e) {
                         // It may restart, and then goes on.
-                        failure = "The figures are old: " + e.getMessage();
+                        failure = "The statistics are out of date: " + e.getMessage();
                     }
                     next = System.nanoTime();
                 }

@@ -111,7 +111,7 @@ final class TopTable {
         }
         String silent = fleet.unanswered().isEmpty()
                 ? ""
-                : " (without " + String.join(", ", fleet.unanswered()) + ", which does not answer)";
+                : " (without " + String.join(", ", fleet.unanswered()) + ", which does not respond)";
         return FigureText.rate(requests) + " requests/s, " + FigureText.rate(errors) + " errors/s, " + inFlight
                 + " in flight" + silent
                 + StatusSummary.trouble(fleet).map(text -> ". " + text).orElse("");

@@ -14,7 +14,7 @@ public final class AccessLogSchema implements ConfigSection {
     static final Key<AccessLogConfig.Format> FORMAT = Key.of(
             "format",
             ScalarTypes.choice("format", AccessLogConfig.Format.class),
-            "Format of a line. off writes no log. Default: json if target is set, else off.");
+            "Format of the log lines. off disables the log. Default: json if target is set, otherwise off.");
     private static final ScalarType<Optional<Path>> STDOUT_OR_FILE = new ScalarType<>(
             "stdout or file",
             text -> text.equals("stdout") ? Optional.empty() : Optional.of(ScalarTypes.FILE.parse(text)));
@@ -24,7 +24,8 @@ public final class AccessLogSchema implements ConfigSection {
     static final Key<Long> MAX_SIZE = Key.of(
             "max-size",
             ScalarTypes.size(64L << 10, 1L << 40),
-            "Size from which on a new file begins. The old one is renamed: .1 is added to its name. Default: no limit.");
+            "Size at which the log file is rotated. The old file is renamed with the suffix .1. Default:"
+                    + " no limit.");
     static final Key<Integer> KEEP = Key.of(
                     "keep", ScalarTypes.integer(1, 1_000), "Number of old files to keep with max-size.")
             .defaultsTo("5");

@@ -11,28 +11,33 @@ import java.time.Duration;
 /** The keys of {@code alerts}. */
 public final class AlertSchema implements ConfigSection {
     private static final ObjectType WEBHOOK = ObjectType.withShorthand(
-            Key.of("url", ScalarTypes.URL, "Gets each message by HTTP POST.")
+            Key.of("url", ScalarTypes.URL, "URL that receives each alert as an HTTP POST.")
                     .mandatory()
                     .masked(),
             Key.of(
                             "format",
                             ScalarTypes.choice("format", AlertConfig.Format.class),
-                            "json sends an object. ntfy sends text to a topic of ntfy, which shows it on phones.")
+                            "json sends a JSON object. ntfy sends plain text to an ntfy topic, for push"
+                                    + " notifications on phones.")
                     .defaultsTo("json"),
-            Key.of("token", ScalarTypes.TEXT, "Is sent as Authorization: Bearer, if the receiver asks for it.")
+            Key.of(
+                            "token",
+                            ScalarTypes.TEXT,
+                            "Bearer token sent in the Authorization header, if the receiver requires one.")
                     .masked());
 
     static final Key<Values> ALERTS = Key.of(
             "alerts",
             ObjectType.implied(
-                    Key.of("webhooks", new ListType<>("webhooks", WEBHOOK), "Who is told."),
+                    Key.of("webhooks", new ListType<>("webhooks", WEBHOOK), "Webhooks that receive the alerts."),
                     Key.of(
                                     "after",
                                     ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofDays(1)),
-                                    "How long something has to be wrong before it is an incident. Raise it if restarts of your applications should cause no alert.")
+                                    "How long a problem must persist before an alert is sent. Raise it to"
+                                            + " avoid alerts when your applications restart.")
                             .defaultsTo("5s")),
-            "Tells webhooks when an application loses its last endpoint, a certificate is not renewed or a load balancer"
-                    + " is lost. Should be the same on all load balancers.");
+            "Notifies webhooks when an application loses its last endpoint, a certificate is not renewed"
+                    + " or a load balancer is lost. Should be the same on all load balancers.");
 
     @Override
     public Key<Values> key() {

@@ -21,20 +21,21 @@ import java.util.function.UnaryOperator;
 /** The meters of those parts of a load balancer that are not features. Sources are asked at each scrape, on any thread. */
 public final class LoadBalancerMetrics {
     private static final Descriptor CERTIFICATE_EXPIRY = new Descriptor(
-            "scrimp_certificate_expiry_seconds", "Time until a certificate expires. Negative after that.");
+            "scrimp_certificate_expiry_seconds", "Time until a certificate expires. Negative once it has expired.");
     private static final Descriptor MAINTENANCE = new Descriptor(
             "scrimp_maintenance", "1 for an application that is closed for maintenance. Others have no series.");
     private static final Descriptor BUFFER_MEMORY = new Descriptor(
             "scrimp_buffer_memory_bytes",
             "Memory that is allocated for network buffers. It includes idle buffers that are pooled for reuse, so it stays high after a burst of traffic.");
     private static final Descriptor BUFFERS_WAITING = new Descriptor(
-            "scrimp_buffers_waiting_bytes", "Memory of network buffers that wait for slow clients and applications.");
+            "scrimp_buffers_waiting_bytes",
+            "Memory used by network buffers that are waiting for slow clients and applications.");
     private static final Descriptor MEMORY_BUDGET_USED = new Descriptor(
             "scrimp_memory_budget_used_ratio",
-            "Part of the memory for connections that is in use. At 1, connections are closed.");
+            "Fraction of the connection memory budget that is in use. When it reaches 1, connections are" + " closed.");
     private static final Descriptor STALLED_CLOSED = new Descriptor(
             "scrimp_stalled_connections_closed_total",
-            "Connections that were closed because the memory for connections was used up.");
+            "Connections closed because the connection memory budget was exhausted.");
 
     /** Certificate files with series of their own. The others share one, which shows the first to expire. */
     static final int MAX_CERTIFICATES = 200;

@@ -151,7 +151,7 @@ final class TrafficCollector implements MultiCollector {
                 "backend",
                 "state");
         MetricFamily waiting =
-                new MetricFamily(MetricNames.WAITING, "Requests that wait until an endpoint is there for them.", "app");
+                new MetricFamily(MetricNames.WAITING, "Requests waiting for an endpoint to become available.", "app");
         for (UpstreamCondition condition : all) {
             String app = applications.label(condition.application());
             waiting.add(condition.waiting(), app);
@@ -224,7 +224,7 @@ final class TrafficCollector implements MultiCollector {
     private void collectTable(MetricSnapshots.Builder snapshots) {
         MetricFamily routes = new MetricFamily(MetricNames.ROUTES, "Routes in use.");
         routes.add(source.routes());
-        MetricFamily swaps = new MetricFamily(MetricNames.ROUTING_SWAPS, "Number of changes of the routing table.");
+        MetricFamily swaps = new MetricFamily(MetricNames.ROUTING_SWAPS, "Number of changes to the routing table.");
         swaps.add(source.swaps());
         snapshots.metricSnapshot(routes.gauge()).metricSnapshot(swaps.counter());
     }

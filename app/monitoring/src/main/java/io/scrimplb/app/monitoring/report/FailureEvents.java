@@ -89,7 +89,7 @@ public final class FailureEvents {
                 events.add(ClusterEvent.info(
                         RECOVERED,
                         ClusterEvent.Target.ofApplication(name),
-                        "no more requests fail, after " + text(took)));
+                        "requests stopped failing after " + text(took)));
                 condition.samples = 0;
                 condition.failingSince = Instant.MAX;
             }
@@ -101,7 +101,7 @@ public final class FailureEvents {
 
     private static String text(double share) {
         long percent = Math.round(100 * share);
-        return percent == 100 ? "all requests fail" : percent + " % of the requests fail";
+        return percent == 100 ? "all requests are failing" : percent + " % of requests are failing";
     }
 
     private static String text(Duration time) {

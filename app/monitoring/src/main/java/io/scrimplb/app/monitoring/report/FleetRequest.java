@@ -60,7 +60,7 @@ record FleetRequest(FleetPart part, String argument, long sentMillis) {
                 new GZIPInputStream(new ByteArrayInputStream(Base64.getDecoder().decode(text)))) {
             byte[] bytes = in.readNBytes(MAX_BYTES + 1);
             if (bytes.length > MAX_BYTES) {
-                throw new IOException("the answer is too large");
+                throw new IOException("the response is too large");
             }
             return (ArrayNode) JSON.readTree(bytes);
         }

@@ -63,7 +63,7 @@ final class LatencyBaseline {
                         && now > FACTOR * before
                         && now * NANOS_PER_SECOND > LEAST_SLOW_NANOS
                 ? Optional.of(String.format(
-                        Locale.ROOT, "half of its requests take %.2f s or more, usually %.2f s", now, before))
+                        Locale.ROOT, "its median response time is %.2f s, compared with the usual %.2f s", now, before))
                 : Optional.empty();
     }
 

@@ -48,7 +48,7 @@ public final class SavedHistory {
         this.replacing = replacing;
         List<SavedState> parts = files.files(
                 List.of("history-usage", "history-charts", "history-events"),
-                "after a restart, the history and the events are forgotten");
+                "after a restart, the history and the events will be lost");
         long now = System.nanoTime();
         this.usageFile = new HistoryFile(parts.get(0), history.ledger()::write, PAUSE, now + PAUSE.toNanos());
         this.chartFile = new HistoryFile(parts.get(1), history::write, PAUSE, now + PAUSE.toNanos());
@@ -143,7 +143,8 @@ public final class SavedHistory {
                 remainders.write(Long.toHexString(ThreadLocalRandom.current().nextLong()) + REMAINDER, text);
             } catch (IOException e) {
                 log.warn(
-                        "the history lacks the last requests of this process, because {} cannot be written: {}",
+                        "this process's most recent requests will be missing from the history, because {}"
+                                + " cannot be written: {}",
                         remainders.path(),
                         IoErrorText.text(e));
             }

@@ -99,7 +99,8 @@ final class StatusChanges {
                     events.add(ClusterEvent.warning(
                             "member-left",
                             Target.of(member),
-                            "left the cluster; its applications are still used, because nobody else offers them"));
+                            "left the cluster; its applications are still used, because no other member"
+                                    + " offers them"));
                 }
             }
         }
@@ -137,7 +138,7 @@ final class StatusChanges {
                         target,
                         application.endpoints().isEmpty()
                                 ? "has lost its last endpoint"
-                                : "has no endpoint left that is fit for requests"));
+                                : "has no healthy endpoint left"));
             } else if (!fit(was) && fit(application)) {
                 events.add(ClusterEvent.info("application-recovered", target, "has an endpoint again"));
             }
@@ -185,7 +186,7 @@ final class StatusChanges {
             facts.removeAll(REPORTED_ELSEWHERE);
             gone.removeAll(REPORTED_ELSEWHERE);
             if (facts.isEmpty() && !gone.isEmpty()) {
-                events.add(ClusterEvent.info("endpoint-fit", target, name(endpoint) + " is fit for requests again"));
+                events.add(ClusterEvent.info("endpoint-fit", target, name(endpoint) + " is healthy again"));
             }
             facts.removeAll(gone);
             for (EndpointFact fact : facts) {

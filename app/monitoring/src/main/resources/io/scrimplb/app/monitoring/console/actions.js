@@ -10,7 +10,7 @@ const verb = state => state === 'disabled' ? 'Disable' : 'Drain';
 const outOfService = {
   initial: { state: 'draining' },
   fields: field => html`<${Select} label="For how long" ...${field('state')}
-    options=${[['draining', 'A while: health checks go on (drain)'], ['disabled', 'Longer: no health checks either (disable)']]} />`,
+    options=${[['draining', 'Briefly: health checks continue (drain)'], ['disabled', 'Longer: health checks stop too (disable)']]} />`,
   action: 'Take out of service',
 };
 
@@ -21,7 +21,7 @@ export function drain(application, endpoint) {
   change({
     ...outOfService,
     title: `Take ${endpoint.label} out of service?`,
-    text: `It finishes what it is working on: ${plural(endpoint['in-flight'], 'request')} now.`,
+    text: `Work in progress is allowed to finish: ${plural(endpoint['in-flight'], 'request')} now.`,
     step: ({ state }) => ({ ...ofEndpoint(application, endpoint, { state }), comment: `${verb(state)} ${endpoint.label} for ${application}` }),
   });
 }
@@ -63,7 +63,7 @@ export function drainMachine(machine, problems) {
   change({
     ...outOfService,
     title: `Take ${machine.name} out of service?`,
-    text: `Its applications finish what they are working on.${troubled.length ? ` First look at the problems of ${list(troubled)}.` : ''}`,
+    text: `Requests in flight are allowed to finish.${troubled.length ? ` First check the problems of ${list(troubled)}.` : ''}`,
     step: ({ state }) => ({ document: `members/${machine.host}`, method: 'PUT', body: { state }, comment: `${verb(state)} ${machine.name}` }),
   });
 }
@@ -76,13 +76,13 @@ export function enableMachine(machine) {
 }
 
 const POLICIES = [
-  ['own', 'what the application asks for'],
-  ['p2c', 'the better of two (p2c)'],
-  ['round-robin', 'one after the other (round-robin)'],
-  ['least-connections', 'the one with the fewest requests (least-connections)'],
+  ['own', 'the endpoint chosen by the configured policy'],
+  ['p2c', 'the better of two endpoints (p2c)'],
+  ['round-robin', 'each endpoint in turn (round-robin)'],
+  ['least-connections', 'the endpoint with the fewest requests (least-connections)'],
   ['latency', 'the quickest (latency)'],
-  ['hash', 'the same one for the same client (hash)'],
-  ['sticky', 'the one of the first visit, by a cookie (sticky)'],
+  ['hash', 'the same endpoint for the same client (hash)'],
+  ['sticky', 'the endpoint of the first visit, using a cookie (sticky)'],
   ['random', 'any (random)'],
 ];
 
@@ -90,7 +90,7 @@ export const balance = reading(async application => {
   const document = `applications/${application}`, now = (await readDocument(document)).content?.balance;
   change({
     title: `Balancing of ${application}`,
-    text: 'Requests that run stay where they are.',
+    text: 'Requests in flight are not affected.',
     initial: { policy: typeof now === 'string' ? now : now?.policy ?? 'own' },
     fields: field => html`<${Select} label="Each request goes to" options=${POLICIES} ...${field('policy')} />`,
     action: 'Change balancing',
@@ -102,7 +102,7 @@ export function startMaintenance(application) {
   change({
     title: `Close ${application} for maintenance?`,
     text: 'Clients see your message instead of the application.',
-    initial: { message: 'We are back in a few minutes.', minutes: '30' },
+    initial: { message: 'We will be back in a few minutes.', minutes: '30' },
     fields: field => html`
       <${Field} label="Message" required ...${field('message')} />
       <${Select} label="Ends" options=${[['30', 'in 30 minutes'], ['120', 'in 2 hours'], ['never', 'when somebody ends it']]} ...${field('minutes')} />`,
@@ -124,9 +124,9 @@ export function endMaintenance(application) {
 /** The decisions about a version, by their names in the API: the text of the button, and what follows. */
 export const DECISIONS = {
   promote: ['Promote', 'It gets all requests from now on.'],
-  hold: ['Hold', 'It gets no more clients than a canary has now, and nothing moves by itself.'],
+  hold: ['Hold', 'Its share of the clients will not grow, and any automatic roll-out is paused.'],
   'roll-back': ['Roll back', 'It gets no requests until you promote or resume it.'],
-  resume: ['Resume', 'The settings of the application decide again.'],
+  resume: ['Resume', 'The roll-out settings of the application apply again.'],
 };
 
 export function decideVersion(application, version, decision) {
@@ -141,8 +141,8 @@ export function decideVersion(application, version, decision) {
 export function renew({ name, problem, 'not-after': end }) {
   ask({
     title: `${end ? 'Renew' : 'Order'} the certificate of ${name} now?`,
-    text: problem || !end ? 'The load balancer also tries again by itself.'
-      : 'The load balancer renews it in time by itself. The old one stays in use until the new one is there.',
+    text: problem || !end ? 'The load balancer also retries automatically.'
+      : 'The load balancer renews it automatically before it expires. The old certificate stays in use until the new one is issued.',
     action: end ? 'Renew now' : 'Order now',
     act: async () => (await send('POST', `certificates/${encodeURIComponent(name)}/renew`)).message,
   });

@@ -17,12 +17,12 @@ function endpointState(endpoint, { protocol, problems = [] }) {
   const blamed = problems.find(problem => problem.endpoint === endpoint.address);
   return {
     // Nothing can ask a UDP port whether it works.
-    fit: blamed ? [blamed.severity, 'In use, but has a problem'] : ['ok', protocol === 'udp' ? 'In use; no fault is known' : 'Ready'],
+    fit: blamed ? [blamed.severity, 'In use, but has a problem'] : ['ok', protocol === 'udp' ? 'In use; no known problem' : 'Ready'],
     sleeping: ['paused', `Sleeping${since}: the next request wakes it`],
     held: ['waiting', `Held${since}: its requests wait for a restart`],
     waiting: ['paused', `Out of use${since}: another version serves`],
-    leaving: ['paused', 'Its machine is about to stop'],
-    unchecked: ['waiting', 'Waits for its first health check'],
+    leaving: ['paused', 'Its machine is shutting down'],
+    unchecked: ['waiting', 'Waiting for its first health check'],
   }[state] ?? ['error', `${capital(state)}${since}${why ? `: it ${why}` : ''}`];
 }
 
@@ -43,7 +43,7 @@ function Endpoints({ application }) {
     </button>`;
   return html`
     <${Card} id="endpoints" title="Endpoints" tools=${canChange && several && html`<button type="button" onClick=${() => actions.balance(name)}>Balancing…</button>`}>
-      <${Table} rows=${endpoints} rowKey=${one => `${one.address} ${one.member}`} none="It runs on no machine now." columns=${[
+      <${Table} rows=${endpoints} rowKey=${one => `${one.address} ${one.member}`} none="It is not running on any machine." columns=${[
     ['Endpoint', one => named(endpointState(one, application)[0], one.label, html`<small>${endpointState(one, application)[1]}</small>`)],
     ['Now', load],
     endpoints.some(one => one.version) && ['Version', one => one.version],
@@ -82,7 +82,7 @@ function Certificate({ domain }) {
   const { data } = useResource(withQuery('certificates', { filter: domain.replace(/^[^.]+\./, ''), limit: 1000 }), 30000, site.changed);
   const found = data?.certificates.find(one => one.hosts.includes(domain)) ?? data?.certificates.find(one => one.hosts.includes(wildcard));
   if (!data) return null;
-  const state = !found ? 'has no certificate' : found['not-after'] ? `has a certificate until ${date(found['not-after'])}` : 'waits for its certificate';
+  const state = !found ? 'has no certificate' : found['not-after'] ? `has a certificate valid until ${date(found['not-after'])}` : 'is waiting for its certificate';
   return html`<p>${domain} <a href=${withQuery('#/certificates', { filter: found?.name })}>${state}</a>. ${found?.problem && sentence(found.problem)}</p>`;
 }
 
@@ -133,7 +133,7 @@ export function ApplicationPage({ route: { parts: [, name] } }) {
   const application = resource.data;
   if (resource.error?.status === 404) {
     return html`
-      <${Page} title=${name} lead="No application has this name now. It appears here as soon as it is defined.">
+      <${Page} title=${name} lead="There is no application with this name. It will appear here as soon as it is defined.">
         <${RecentEvents} application=${name} />
       <//>`;
   }

@@ -50,7 +50,7 @@ export function Effects({ preview: { steps, effects, losses, error, current }, n
     <div class="effects ${current ? '' : 'stale'}" aria-live="polite">
       <${Failure} error=${error} />
       ${steps && losses.length > 0 && html`
-        <div class="losses"><strong>This takes something away</strong><ul>${losses.map(line => html`<li>${localTimes(line)}</li>`)}</ul></div>`}
+        <div class="losses"><strong>This change removes access or protection</strong><ul>${losses.map(line => html`<li>${localTimes(line)}</li>`)}</ul></div>`}
       ${steps && effects.length > 0 && html`<ul>${effects.map(line => html`<li>${localTimes(line)}</li>`)}</ul>`}
       ${steps && !effects.length && !losses.length && html`<p class="dim">${none}</p>`}
     </div>`;
@@ -61,7 +61,7 @@ export async function save({ steps, losses }, comment) {
   const answers = [], confirmed = new Set();
   for (const step of steps) {
     const answer = await request(step, { 'dry-run': true }), unseen = answer['takes-away']?.find(line => !losses.includes(line));
-    if (unseen) throw new ApiError(409, `nothing was changed, because this is new: ${unseen}`);
+    if (unseen) throw new ApiError(409, `nothing was changed, because the preview did not show this effect: ${unseen}`);
     if (answer['needs-confirmation']) confirmed.add(step);
   }
   try {
@@ -105,7 +105,7 @@ function ChangeForm({ text, initial = {}, fields, action, step, onDone, close })
       onDone?.();
     } catch (error) {
       revisions.current = {};
-      setFailure(error.status === 412 || error.status === 409 ? new Error(`${error.message}. Look at the effect again before you go on`) : error);
+      setFailure(error.status === 412 || error.status === 409 ? new Error(`${error.message}. Review the effects again before you continue`) : error);
       setAttempt(attempt + 1);
       setBusy(false);
     }

@@ -72,8 +72,8 @@ function barLength(history) {
 const failed = errors => errors >= 0.5 ? `, ${count(errors)} failed` : '';
 
 const MEASURES = {
-  requests: { name: 'Requests', format: count, least: 2, caption: 'Failed ones are red.', text: one => plural(one.requests, 'request') + failed(one.errors) },
-  latency: { name: 'Response time', format: duration, least: 0.01, caption: '95 % were this fast.', text: one => `95 % within ${duration(one.latency)}` },
+  requests: { name: 'Requests', format: count, least: 2, caption: 'Failed requests are shown in red.', text: one => plural(one.requests, 'request') + failed(one.errors) },
+  latency: { name: 'Response time', format: duration, least: 0.01, caption: '95 % of requests were at least this fast.', text: one => `95 % within ${duration(one.latency)}` },
   bytes: { name: 'Transfer', format: bytes, least: 1000, caption: 'From and to clients.', text: one => bytes(one.bytes) },
 };
 

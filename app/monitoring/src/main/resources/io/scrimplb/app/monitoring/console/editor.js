@@ -16,7 +16,7 @@ import {
 /** The preview names each filter that goes, so the API need not ask about them again. */
 const PREVIEWED = { 'remove-filters': 'allow,deny,auth,headers,respond,rate-limit' };
 
-const PROTOCOLS = [['http', 'HTTP'], ['https', 'HTTPS'], ['h2c', 'gRPC or HTTP/2 (h2c)'], ['tcp', 'Raw TCP'], ['tls', 'TLS, passed on'], ['udp', 'UDP']];
+const PROTOCOLS = [['http', 'HTTP'], ['https', 'HTTPS'], ['h2c', 'gRPC or HTTP/2 (h2c)'], ['tcp', 'Raw TCP'], ['tls', 'TLS passthrough'], ['udp', 'UDP']];
 const HEADER_KINDS = ['response', 'request'].flatMap(message => [['set', 'Set in'], ['add', 'Add to'], ['remove', 'Remove from']]
   .map(([action, text]) => [`${message} ${action}`, `${text} the ${message}`]));
 
@@ -43,7 +43,7 @@ async function load(name, { session }) {
 function missing(values, start, wantsHttps) {
   const needs = [
     !values.name && 'a name',
-    values.place === 'redirect' ? !values.location.trim() && 'where it leads'
+    values.place === 'redirect' ? !values.location.trim() && 'the redirect target'
       : values.place !== 'elsewhere' && !values.target.trim() && start.file?.keys?.filters === undefined && (values.place === 'address' ? 'its address' : 'its port'),
     takesWholePort(values) && values.place !== 'elsewhere' && !values.listenPort && 'the public port',
     wantsHttps && !/.@./.test(values.email) && 'your email address',
@@ -80,7 +80,7 @@ function fileStep(values, start, hashOf) {
 /** The steps that save the form. Protection comes first, so that the application is never public without it. */
 async function plan(values, start, wantsHttps, hashes) {
   const { name, place } = values, kind = isDocument(values) ? 'static-backends' : 'applications';
-  if (!start.document && await find(applicationPath(name))) throw new Error(`there is an application ${name} already; choose another name, or edit that one`);
+  if (!start.document && await find(applicationPath(name))) throw new Error(`an application named ${name} already exists; choose another name, or edit that one`);
   for (const { password } of values.login === 'password' ? values.users : []) {
     if (!password || hashes.has(password)) continue;
     const { hash } = await send('POST', 'password-hashes', { password });
@@ -113,8 +113,8 @@ function Place({ values, field, machines }) {
         <span><strong>${text}</strong><small>${more}</small></span></label>`)}
     </fieldset>
     ${!shared.site.secured && !shared.session.owner && html`
-      <p class="dim">This load balancer has no secret, so nobody can log in. For a port of this machine, enter an address such as 127.0.0.1:3000.</p>`}
-    ${shared.site.secured && !shared.session.owner && html`<p class="dim">To add a port of this machine or a new machine, log in with the link that <code>scrimp console</code> prints.</p>`}`;
+      <p class="dim">This load balancer has no secret, so nobody can log in. For a port on this machine, enter an address such as 127.0.0.1:3000.</p>`}
+    ${shared.site.secured && !shared.session.owner && html`<p class="dim">To add a port on this machine or a new machine, log in with the link that <code>scrimp console</code> prints.</p>`}`;
 }
 
 function Route({ values, field, isNew }) {
@@ -123,12 +123,12 @@ function Route({ values, field, isNew }) {
   return html`
     <div class="row">
       ${isNew && html`<${Field} label="Name" placeholder=${redirect ? 'www' : 'blog'} required ...${field('name')} />`}
-      ${place === 'address' && html`<${Field} label="Address" placeholder="10.0.0.20:8080" hint="Several share the requests." required ...${field('target')} />`}
+      ${place === 'address' && html`<${Field} label="Address" placeholder="10.0.0.20:8080" hint="Requests are balanced across multiple addresses." required ...${field('target')} />`}
       ${!isDocument(values) && html`<${Field} label="Port" placeholder="3000" hint="The port that your application listens on." required ...${field('target')} />`}
     </div>
     <div class="row">
       ${!raw && html`<${Field} label="Domains" placeholder=${redirect ? 'www.example.com' : 'blog.example.com'}
-        hint="Without one, it answers for any domain." ...${field('domains')} />`}
+        hint="Leave empty to match any domain." ...${field('domains')} />`}
       ${speaksHttp(values) && html`<${Field} label="Path (optional)" placeholder="/" hint="Such as /wiki, to share a domain." ...${field('path')} />`}
     </div>
     ${redirect ? html`
@@ -139,7 +139,7 @@ function Route({ values, field, isNew }) {
         <summary>Protocol and public port</summary>
         <div class="row">
           <${Select} label="The application speaks" options=${PROTOCOLS} ...${field('protocol')} />
-          <${Field} label="Public port" type="number" min="1" max="65535" placeholder=${raw ? '8500' : 'the usual one'} ...${field('listenPort')} />
+          <${Field} label="Public port" type="number" min="1" max="65535" placeholder=${raw ? '8500' : 'default'} ...${field('listenPort')} />
         </div>
       </details>`}`;
 }
@@ -162,7 +162,7 @@ function Rows({ name, value: rows, onChange, blank, least = 0, fields }) {
 function Access({ values, field, inherited }) {
   return html`
     <fieldset><legend>Who may use it?</legend>
-      ${inherited.length > 0 && html`<p class="dim">Other settings protect it too, and stay in force: ${list(inherited)}.</p>`}
+      ${inherited.length > 0 && html`<p class="dim">It also remains protected by other settings: ${list(inherited)}.</p>`}
       ${speaksHttp(values) && html`
         <${Switch} ...${field('login')} options=${[['none', 'No login'], ['password', 'Password'], ['service', 'Single sign-on']]} />
         ${values.login === 'password' && html`
@@ -170,7 +170,7 @@ function Access({ values, field, inherited }) {
             <${Field} label="User" required ...${part('name')} />
             <${Field} label="Password" type="password" autocomplete="new-password" required=${!user.hash} placeholder=${user.hash && 'unchanged'} ...${part('password')} />`} />`}
         ${values.login === 'service' && html`
-          <${Field} label="Login" placeholder="sso" hint="Its name among the logins in the file of the load balancer." required ...${field('service')} />
+          <${Field} label="Login" placeholder="sso" hint="The name of a login defined in the load balancer configuration." required ...${field('service')} />
           <div class="row">
             <${Field} label="Email addresses (optional)" placeholder="anna@example.com, @example.org" ...${field('emails')} />
             <${Field} label="Groups (optional)" placeholder="staff" ...${field('groups')} />
@@ -192,7 +192,7 @@ const Health = ({ values, field }) => html`
     <${Check} ...${field('check')}>Check it regularly, and send no requests while it fails<//>
     ${values.check && html`
       <div class="row">
-        ${speaksHttp(values) && html`<${Field} label="Path to request" placeholder="/healthz" hint="Without one, a check only connects." ...${field('checkPath')} />`}
+        ${speaksHttp(values) && html`<${Field} label="Path to request" placeholder="/healthz" hint="Leave empty to test only the connection." ...${field('checkPath')} />`}
         <${Field} label="Every" placeholder="5s" ...${field('checkInterval')} />
       </div>`}
   </fieldset>`;
@@ -229,7 +229,7 @@ function Form({ start, onCommand }) {
       if (remote) onCommand({ name, invitation, flag: quoted(flagOf(values)), domain: words(values.domains)[0] });
       else location.hash = applicationLink(name);
     } catch (error) {
-      setFailure(error.status === 412 ? new Error(`${error.message}. Load this page again to see that change`) : error);
+      setFailure(error.status === 412 ? new Error(`${error.message}. Reload this page to see that change`) : error);
       if (error.status === 409) setAttempt(attempt + 1);
       setBusy(false);
     }
@@ -247,7 +247,7 @@ function Form({ start, onCommand }) {
         ${place === 'elsewhere' ? html`
           <div>
             <${Routes} application=${start.application} most=${10} />
-            <p class="dim">Its page says where domain and port are defined; change them there. What you set here applies in addition.</p>
+            <p class="dim">Change the domain and port where they are defined, as shown on the application page. The settings here apply on top of that definition.</p>
           </div>` : html`<${Route} values=${values} field=${field} isNew=${isNew} />`}
         ${offersHttps && html`
           <fieldset><legend>HTTPS</legend>
@@ -261,7 +261,7 @@ function Form({ start, onCommand }) {
       <div class="aside">
         <${Card} title="What will happen">
           ${lack ? html`<p class="dim">${lack}</p>` : html`<${Effects} preview=${preview} none=${remote ? 'You get a command to paste on the machine.' : undefined} />`}
-          ${!lack && losses && html`<${Check} name="confirmed" value=${confirmed === losses} onChange=${yes => setConfirmed(yes ? losses : '')}>Yes, take this away<//>`}
+          ${!lack && losses && html`<${Check} name="confirmed" value=${confirmed === losses} onChange=${yes => setConfirmed(yes ? losses : '')}>Yes, apply this change<//>`}
           <${Failure} error=${failure} />
           <div class="buttons">
             <button class=${!lack && losses ? 'danger' : 'main'} disabled=${!ready}>${remote ? 'Save and show the command' : isNew ? 'Add application' : 'Save'}</button>
@@ -269,7 +269,7 @@ function Form({ start, onCommand }) {
             ${!isNew && place !== 'elsewhere' && html`<button type="button" onClick=${() => remove(values)}>Remove…</button>`}
           </div>
         <//>
-        <${Card} title="The same as YAML">
+        <${Card} title="Equivalent YAML">
           <p class="dim">${isDocument(values) ? 'For an entry of static-backends.' : place === 'local' && start.file ? `Your changes go to ${start.file['defined-in']}, which keeps its comments.` : 'For a file in apps.d on its machine.'}</p>
           <${Copyable} id="yaml" label="the YAML" text=${file || '# Fill in the form.'} />
         <//>
@@ -290,7 +290,7 @@ function Command({ name, invitation, flag, domain, machines: before }) {
         <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.name} has joined`} />`
     : html`<${Copyable} id="command" label="the command" text="sudo scrimp add ${flag}" />`}
       ${!invitation && tenants.length > 0 && html`
-        <p class="failure">Not on ${list(tenants.slice(0, 5))}, or another machine of a tenant: there it would be public, without what you have set here.</p>`}
+        <p class="failure">Do not run this on ${list(tenants.slice(0, 5))} or any other tenant machine: the application would be public there, without the settings that you entered here.</p>`}
       <${Progress} waiting="Waiting for ${name}…" done=${application && `${name} has appeared`} />
       ${problems.length > 0 && html`<${Problems} problems=${problems} />`}
       ${domain && html`<p>The DNS record of ${domain} has to point to the load balancer, not to that machine.</p>`}

@@ -124,7 +124,7 @@ function Conflicts({ document, revision }) {
   return conflicts.map(one => html`
     <${Card} title="Two people changed ${document}">
       <p>In use: the change by ${current.author} at ${moment(current.time)}.</p>
-      <p>Not in use: that by ${one.author} at ${moment(one.time)}, with ${differences(one.changes) || 'nothing else'}.</p>
+      <p>Not in use: the change by ${one.author} at ${moment(one.time)}, with ${differences(one.changes) || 'nothing else'}.</p>
       <div class="buttons">
         <button type="button" onClick=${() => keep(one)}>Keep the one by ${current.author}…</button>
         <button type="button" onClick=${() => take(one)}>Use the one by ${one.author}…</button>
@@ -138,10 +138,10 @@ export function EventsPage({ route: { query: { filter = '' } } }) {
   const documents = useResource(useCanChange() && site['problem-count'] ? 'config' : null, 60000, site['problem-count']).data?.documents ?? [];
   const fits = event => `${event.object} ${event.message}`.toLowerCase().includes(filter.toLowerCase());
   return html`
-    <${Page} title="Events" lead="What happened and who changed what, the newest first." tools=${html`<${Filter} label="Filter" value=${filter} />`}>
+    <${Page} title="Events" lead="What happened and who changed what, newest first." tools=${html`<${Filter} label="Filter" value=${filter} />`}>
       ${site['problem-count'] > 0 && documents.filter(one => one.conflicts).map(one => html`<${Conflicts} key=${one.document} ...${one} />`)}
       <section class="card" id="events" aria-label="All events">
-        ${events ? html`<${Lines} lines=${events.filter(fits).map(alone)} none="No event fits." />` : html`<${Pending} of=${resource} />`}
+        ${events ? html`<${Lines} lines=${events.filter(fits).map(alone)} none="No matching events." />` : html`<${Pending} of=${resource} />`}
       </section>
     <//>`;
 }

@@ -38,10 +38,10 @@ export function CertificatesPage({ route: { query: { filter } } }) {
     <${Filter} label="Filter" value=${filter} />
     ${canChange && site.https !== 'acme' && html`<button type="button" class="main" onClick=${turnOnHttps}>Turn on HTTPS…</button>`}`;
   return html`
-    <${Page} title="Certificates" lead=${site.https === 'acme' && 'The load balancer gets and renews them by itself.'} tools=${tools}>
+    <${Page} title="Certificates" lead=${site.https === 'acme' && 'The load balancer obtains and renews them automatically.'} tools=${tools}>
       <${List} id="certificates" resource=${resource} rows=${answer => answer.certificates} rowKey=${one => `${one.name} ${one['load-balancers']}`}
-        none=${filter ? 'No certificate fits.' : site.https === 'off' ? 'There is none, so clients use plain HTTP.' : 'None yet. Add an application with a domain.'}
-        more=${answer => answer.count > ROWS && html`<p class="dim">These are the first of ${count(answer.count)}. Use the filter for the others.</p>`}
+        none=${filter ? 'No matching certificates.' : site.https === 'off' ? 'There are no certificates, so clients use plain HTTP.' : 'None yet. Add an application with a domain.'}
+        more=${answer => answer.count > ROWS && html`<p class="dim">These are the first of ${count(answer.count)}. Use the filter to find the others.</p>`}
         columns=${[
     ['Certificate', one => named(mark(one), one.name, others(one).length > 0 && html`<small>${others(one).slice(0, 10).join(', ')}</small>`,
       one.problem && html`<small class=${mark(one)}>${sentence(one.problem)}</small>`)],
@@ -61,10 +61,10 @@ const limitsOf = ({ limits = {} }) => Object.entries(limits).filter(([, values])
 
 export function TokensPage() {
   const resource = useResource('tokens', 15000), canChange = useCanChange();
-  const lead = html`Who is logged in, who may use the API, and which machines may join. <code>scrimp token create --role viewer</code> makes a token.`;
+  const lead = html`Who is logged in, who may use the API, and which machines may join. <code>scrimp token create --role viewer</code> creates a token.`;
   return html`
     <${Page} title="Tokens" lead=${lead}>
-      <${List} id="tokens" resource=${resource} rows=${answer => answer.tokens} rowKey=${one => one.id} none="There is no token and no open invitation." columns=${[
+      <${List} id="tokens" resource=${resource} rows=${answer => answer.tokens} rowKey=${one => one.id} none="There are no tokens or open invitations." columns=${[
     ['Name', one => lines(html`<strong>${one.name || 'Without a name'}</strong>`, one.id)],
     ['Kind', one => capital(one.kind)],
     ['Role', one => lines(one.role, limitsOf(one))],
@@ -82,7 +82,7 @@ const changeBans = async (path, body) => {
 
 function ban() {
   ask({
-    title: 'Ban clients', text: 'They reach no application on any load balancer. Do not ban your own address.',
+    title: 'Ban clients', text: 'Banned clients are blocked from all applications on all load balancers. Do not ban your own address.',
     initial: { addresses: '', time: '24h' },
     fields: field => html`
       <${Field} label="Addresses or networks" placeholder="203.0.113.7, 198.51.100.0/24" required ...${field('addresses')} />
@@ -93,7 +93,7 @@ function ban() {
 }
 
 function unban({ address }) {
-  ask({ title: `Lift the ban of ${address}?`, text: 'It reaches your applications again.', action: 'Unban', act: () => changeBans('unbans', { addresses: [address] }) });
+  ask({ title: `Lift the ban of ${address}?`, text: 'The address will be able to reach your applications again.', action: 'Unban', act: () => changeBans('unbans', { addresses: [address] }) });
 }
 
 export function BansPage({ route: { query: { filter = '', after } } }) {
@@ -101,9 +101,9 @@ export function BansPage({ route: { query: { filter = '', after } } }) {
   const resource = useResource(useSettled(withQuery('bans', address ? { address } : { after, limit: ROWS })), 15000), canChange = useCanChange();
   const tools = html`<${Filter} label="Find an address" value=${filter} />${canChange && html`<button type="button" class="main" onClick=${ban}>Ban clients…</button>`}`;
   return html`
-    <${Page} title="Bans" lead="Clients that reach no application." tools=${tools}>
+    <${Page} title="Bans" lead="Clients that are blocked from all applications." tools=${tools}>
       <${List} id="bans" resource=${resource} rows=${answer => answer.bans.filter(one => address || one.address.includes(filter.trim()))}
-        rowKey=${one => `${one.address} ${one.source}`} none=${filter ? 'No ban fits.' : 'Nobody is banned.'}
+        rowKey=${one => `${one.address} ${one.source}`} none=${filter ? 'No matching bans.' : 'Nobody is banned.'}
         more=${answer => answer.next && html`<a class="more" href=${withQuery('#/bans', { after: answer.next })}>Next ${ROWS} of ${count(answer.operator + answer.automatic)}</a>`}
         columns=${[
     ['Address', one => html`<strong>${one.address}</strong>`],

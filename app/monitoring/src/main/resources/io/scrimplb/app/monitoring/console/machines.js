@@ -38,8 +38,8 @@ function stateText(machine) {
 
 /** Why the user cannot invite a machine; nothing if they can. */
 export function whyNoInvitation({ session, site }) {
-  if (!site.secured) return 'This load balancer has no secret, so it has no invitations. Start the backend with --join and the address of this load balancer.';
-  return session.owner ? null : "Your login may not add machines. Use the link of 'scrimp console', or run 'scrimp invite' on the load balancer.";
+  if (!site.secured) return 'This load balancer has no secret, so it cannot create invitations. Start the backend with --join and the address of this load balancer.';
+  return session.owner ? null : "You are not allowed to add machines. Log in with the link from 'scrimp console', or run 'scrimp invite' on the load balancer.";
 }
 
 /** The command with which a machine joins, with what it needs. */
@@ -48,7 +48,7 @@ export const Invitation = ({ command, expires, hosts }) => html`
   <p><strong>2. Paste this command.</strong></p>
   <${Copyable} id="command" label="the command" text=${command} />
   <p class="dim">
-    It works once, until ${moment(expires)}, and is a secret until then. The machine has to reach ${hosts.join(' or ')}, and needs no open port
+    It works once, until ${moment(expires)}, so keep it secret. The machine must be able to reach ${hosts.join(' or ')}, and needs no open port
     itself.
   </p>`;
 
@@ -72,7 +72,7 @@ function AddMachine({ machines }) {
         <form onSubmit=${invite}>
           <div class="row">
             <${Field} label="Name (optional)" placeholder="its host name" ...${field('name')} />
-            <${Select} label="It will" options=${[['backend', 'run applications'], ['lb', 'be a further load balancer']]} ...${field('role')} />
+            <${Select} label="It will" options=${[['backend', 'run applications'], ['lb', 'be an additional load balancer']]} ...${field('role')} />
           </div>
           <${Failure} error=${error} />
           <div class="buttons"><button class="main">Show the command</button></div>
@@ -102,13 +102,13 @@ export function MachinesPage({ route }) {
       </button>`}
     ${one.id && !one.self && html`
       <button type="button" aria-label="Revoke ${one.name}"
-        onClick=${() => revoke(one, `It is put out at once, and needs a new invitation to come back.${one['application-count']
+        onClick=${() => revoke(one, `It is removed from the cluster immediately, and needs a new invitation to rejoin.${one['application-count']
     ? ` It stops serving ${one.applications.join(', ')}${one['application-count'] > one.applications.length ? ' and others' : ''}.` : ''}`)}>Revoke…</button>`}`;
   return html`
     <${Page} title="Machines" tools=${canChange && !adding && html`<a class="button main" href="#/machines/add">Add a machine</a>`}>
       ${machines && adding && html`<${AddMachine} machines=${machines} />`}
       <section class="card" id="machines" aria-label="All machines">
-        ${machines ? html`<${Table} rows=${byMachine(machines)} rowKey=${one => `${one.name} ${one.id} ${one.member}`} none="No machine is known." columns=${[
+        ${machines ? html`<${Table} rows=${byMachine(machines)} rowKey=${one => `${one.name} ${one.id} ${one.member}`} none="There are no machines." columns=${[
     ['Machine', one => named(machineMark(one), one.name, html`<small>${one.role === 'backend' ? 'Backend' : 'Load balancer'}, ${stateText(one)}</small>`)],
     ['Connection', one => one.state !== 'away' && lines(PATHS[one.path], ipAddress(one))],
     ['Applications', applicationsOf],

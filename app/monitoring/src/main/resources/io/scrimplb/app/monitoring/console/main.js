@@ -81,7 +81,7 @@ function Console({ session, route, onLogOut }) {
       ${state && html`<a id="state" href="#/problems"><${Mark} state=${state.mark} />${state.short}</a>`}
     </header>
     <main ref=${main} tabindex="-1" class=${site && lost ? 'stale' : ''}>
-      ${site && lost && html`<p class="failure" role="alert">Nothing new since ${moment(overview.since)}: ${lost.message}. The page keeps trying.</p>`}
+      ${site && lost && html`<p class="failure" role="alert">No updates since ${moment(overview.since)}: ${lost.message}. The page keeps trying.</p>`}
       ${site ? html`
         <${Shared.Provider} value=${{ session, site, lost, span, setSpan }}><${Shown} key=${address} route=${route} /><//>`
     : html`<${Pending} of=${overview} />`}

@@ -94,7 +94,7 @@ export function ProblemsPage() {
 function Headline() {
   const { site, lost } = useContext(Shared), { mark, text } = headline(site, lost), { totals } = site;
   const [worst, ...others] = lost ? [] : worstFirst(site).slice(0, SHOWN_PROBLEMS);
-  const calm = lost ? 'Below is what was known last.' : site.unanswered.length ? 'Its traffic and its problems are missing here.'
+  const calm = lost ? 'The last known state is shown below.' : site.unanswered.length ? 'Its traffic and its problems are missing here.'
     : `${plural(totals.machines, 'machine')}, no problem.`;
   return html`
     <section class="card hero ${mark}" aria-label="State">
@@ -173,7 +173,7 @@ function Applications({ query }) {
   const tools = html`<${Filter} label="Filter" value=${query.filter} />${useCanChange() && html`<a class="button main" href="#/add">Add application</a>`}`;
   return html`
     <${Card} id="applications" title="Applications" tools=${tools}>
-      <${Table} rows=${site.applications} rowKey=${one => one.name} none="No application fits." columns=${[
+      <${Table} rows=${site.applications} rowKey=${one => one.name} none="No matching applications." columns=${[
     ['Application', name],
     ['Runs on', place],
     ['Protection', application => html`<${Protection} application=${application} />`],
@@ -194,7 +194,7 @@ function Welcome() {
       ${site.problems.length ? html`<h2>No application yet</h2>` : html`<h1>No application yet</h1>`}
       <p>The load balancer on ${site.self} is ready. Give it a domain and the port of an application, on this machine or on another one.</p>
       ${useCanChange() && html`<a class="button main" href="#/add">Add your first application</a>`}
-      <p class="dim">In a terminal, the same is <code>scrimp add blog=3000,blog.example.com</code></p>
+      <p class="dim">The equivalent command is <code>scrimp add blog=3000,blog.example.com</code></p>
     </section>`;
 }
 
@@ -204,7 +204,7 @@ export function OverviewPage({ route }) {
   return html`
     <div class="columns state">
       <${Headline} />
-      <${Totals} of=${totals} more=${[slowest != null && ['Response time', html`<span title="95 % of the requests were this fast, in the last minute">${duration(slowest)}</span>`]]} />
+      <${Totals} of=${totals} more=${[slowest != null && ['Response time', html`<span title="95 % of requests in the last minute were at least this fast">${duration(slowest)}</span>`]]} />
     </div>
     <${Applications} query=${route.query} />
     <div class="columns">

@@ -42,7 +42,7 @@ function Explanation({ url, method, client }) {
 
 function explain(request) {
   const { status, error, label, application } = request;
-  const outcome = error ? `The load balancer gives the cause ${error}.` : label ? 'The application answered so.' : '';
+  const outcome = error ? `The load balancer reports the cause ${error}.` : label ? 'This response came from the application.' : '';
   openDialog(`${request.method} ${request.url}`, close => html`
     ${pairs([
     ['Answer', `${status || 'None'} after ${duration(request['duration-seconds'])}. ${outcome}`],
@@ -51,7 +51,7 @@ function explain(request) {
     application && ['Application', html`<a href=${applicationLink(application)}>${application}</a>${label && ` at ${label}`}`],
     ['Request id', request['request-id']],
   ])}
-    <h3>The same request now, without its query and headers</h3>
+    <h3>How this request would be handled now, without its query and headers</h3>
     <${Explanation} ...${request} />
     <div class="buttons"><button type="button" onClick=${close}>Close</button></div>`);
 }
@@ -86,7 +86,7 @@ export function RequestList({ query, most, brief, paused }) {
   const omitted = log.reduce((sum, one) => sum + (one.omitted ?? 0), 0);
   return html`
     <div ref=${node} onMouseLeave=${() => redraw({})}>
-      <${Table} kind="log" rows=${log} rowKey=${keyOf} none=${query.filter || query.status ? 'No recent request fits.' : 'No request yet.'} columns=${[
+      <${Table} kind="log" rows=${log} rowKey=${keyOf} none=${query.filter || query.status ? 'No matching recent requests.' : 'No requests yet.'} columns=${[
     ['Request', one => html`<button type="button" class="link" onClick=${() => explain(one)}>${one.method} ${target(one)}</button>`],
     ['Status', one => html`<span class=${level(one)}>${one.status || 'none'}${one.error && ` ${one.error}`}</span>`],
     !brief && ['Answered by', one => one.label ?? 'load balancer'],
@@ -94,7 +94,7 @@ export function RequestList({ query, most, brief, paused }) {
     ['Took', one => duration(one['duration-seconds']), 'number'],
     ['Time', one => date(one.time) === date(Date.now()) ? exactClock(one.time) : day(one.time), 'number'],
   ]} />
-      ${omitted > 0 && !brief && html`<p class="dim">This is a sample: ${count(omitted)} requests between these were left out. The access log has all.</p>`}
+      ${omitted > 0 && !brief && html`<p class="dim">This is a sample: ${count(omitted)} requests between these were left out. The access log contains all requests.</p>`}
     </div>`;
 }
 
@@ -105,7 +105,7 @@ export function RequestsPage({ route: { query: { application, filter, status = '
       Explain an address…
     </button>`;
   return html`
-    <${Page} title=${application ? `Requests of ${application}` : 'Requests'} lead="The newest first, as they come in. Click one to see where it went, and why." tools=${tools}>
+    <${Page} title=${application ? `Requests of ${application}` : 'Requests'} lead="Live requests, newest first. Click a request to see where it went, and why." tools=${tools}>
       <section class="card" id="requests" aria-label="Last requests">
         <div class="tools">
           <${Filter} label="Domain, path or client" value=${filter} />

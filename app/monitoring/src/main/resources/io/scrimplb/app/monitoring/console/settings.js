@@ -18,7 +18,7 @@ export const takesWholePort = ({ place, protocol }) => place !== 'redirect' && [
 export const hasChecks = ({ place, protocol }) => place !== 'redirect' && protocol !== 'udp';
 
 export const acmeStep = email => ({ document: 'defaults/acme', body: { email, 'agree-to-terms': true } });
-export const Terms = () => html`With it you accept the terms of the certificate authority, which is Let's Encrypt unless your file names another one.`;
+export const Terms = () => html`By entering it, you accept the terms of the certificate authority, which is Let's Encrypt unless you have configured another one.`;
 
 /** A list with one element may be written without brackets. */
 const listOf = value => value == null ? [] : [value].flat();

@@ -92,12 +92,12 @@ final class FailureEventsTest {
         keepRequest("lb-a", 500, null);
         keepRequest("lb-a", 502, ErrorCause.CONNECT_FAILED);
         serve("lb-a", 10, 60, 40);
-        assertThat(told()).singleElement().asString().endsWith("% of the requests fail with status 500");
+        assertThat(told()).singleElement().asString().endsWith("% of requests are failing with status 500");
 
         serve("lb-a", FailureEvents.SAMPLES_TO_END - 1, 100, 0);
         assertThat(told()).hasSize(1);
         serve("lb-a", 5, 100, 0);
-        assertThat(told()).hasSize(2).last().asString().matches("no more requests fail, after \\d+ s");
+        assertThat(told()).hasSize(2).last().asString().matches("requests stopped failing after \\d+ s");
     }
 
     @Test

@@ -35,7 +35,7 @@ class LatencyBaselineTest {
         pass(5, 100, 0.9);
         assertThat(latency.slowness())
                 .hasValueSatisfying(text -> assertThat(text)
-                        .matches("half of its requests take [01]\\.\\d\\d s or more, usually 0\\.02 s"));
+                        .matches("its median response time is [01]\\.\\d\\d s, compared with the usual 0\\.02 s"));
         pass(1, 100, 0.02);
         assertThat(latency.slowness()).isEmpty();
     }

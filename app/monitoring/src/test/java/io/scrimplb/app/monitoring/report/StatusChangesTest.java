@@ -117,11 +117,11 @@ final class StatusChangesTest {
                 .containsExactly(
                         "endpoint-ejected, application blog: " + ADDRESS
                                 + " on web-1 is ejected: it refuses connections: start the application there",
-                        "application-lost, application blog: has no endpoint left that is fit for requests");
+                        "application-lost, application blog: has no healthy endpoint left");
         assertThat(changes(ill, ill)).isEmpty();
         assertThat(changes(ill, well))
                 .containsExactly(
-                        "endpoint-fit, application blog: " + ADDRESS + " on web-1 is fit for requests again",
+                        "endpoint-fit, application blog: " + ADDRESS + " on web-1 is healthy again",
                         "application-recovered, application blog: has an endpoint again");
     }
 

@@ -129,14 +129,15 @@ public final class AnnouncementResources {
             throw new RequestRefusedException(
                     403,
                     "this token does not allow the address " + address.getHostAddress() + "; this request comes from "
-                            + client.getHostAddress() + ": announce from the server itself, or use a token that names"
-                            + " its address (--addresses)");
+                            + client.getHostAddress()
+                            + ": announce from the server itself, or use a token that allows its address"
+                            + " (--addresses)");
         }
     }
 
     private Reply end(AdminRequest request) throws IOException {
         if (Confirmation.isDryRun(request)) {
-            return Reply.text(400, "nothing was changed, but the end of an announcement has no dry-run");
+            return Reply.text(400, "nothing was changed; dry-run is not supported when deleting an announcement");
         }
         String name = request.variable("name");
         Claims claims = request.caller().claims();
@@ -157,7 +158,8 @@ public final class AnnouncementResources {
                 "no server at " + address.getHostAddress() + " announced " + name
                         + (others.isEmpty()
                                 ? ""
-                                : "; there is " + String.join(", ", others) + ": name it with ?address="));
+                                : "; it was announced at " + String.join(", ", others)
+                                        + ": select the address with ?address="));
     }
 
     private Reply all(AdminRequest request) throws IOException {
@@ -167,7 +169,7 @@ public final class AnnouncementResources {
     private Reply one(AdminRequest request) throws IOException {
         String name = request.variable("name");
         List<LeaseView> found = named(name, request.caller().claims());
-        return found.isEmpty() ? Reply.text(404, "nobody announced " + name + " here") : reply(found);
+        return found.isEmpty() ? Reply.text(404, name + " has not been announced here") : reply(found);
     }
 
     private List<LeaseView> named(String name, Claims claims) throws IOException {
@@ -208,14 +210,14 @@ public final class AnnouncementResources {
         String message;
         if (urls.isEmpty()) {
             message = "not served: "
-                    + (problems.isEmpty() ? "not routed yet; ask again in some seconds" : problems.get(0));
+                    + (problems.isEmpty() ? "not routed yet; try again in a few seconds" : problems.get(0));
         } else if (answers) {
             message = "served at " + urls.get(0) + (urls.size() > 1 ? " and " + (urls.size() - 1) + " more" : "");
         } else if (lease.failure().isEmpty()) {
             message = "not served: "
-                    + (problems.isEmpty() ? "not checked yet; ask again in some seconds" : problems.get(0));
+                    + (problems.isEmpty() ? "not checked yet; try again in a few seconds" : problems.get(0));
         } else {
-            message = lease.endpoint() + " does not answer: " + lease.failure();
+            message = lease.endpoint() + " does not respond: " + lease.failure();
         }
         json.put("name", lease.application().name());
         json.put("endpoint", lease.endpoint());
@@ -256,7 +258,7 @@ public final class AnnouncementResources {
             throw new IOException("announcements cannot be handled", e);
         } catch (TimeoutException e) {
             throw new RequestRefusedException(
-                    504, "no answer in " + WAIT_SECONDS + " s; the change may have been made, try again");
+                    504, "timed out after " + WAIT_SECONDS + " s; the change may have been made, so try again");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException();

@@ -148,7 +148,8 @@ public final class EffectiveConfigResources {
                 .filter(one -> one.name().equals(name))
                 .findFirst();
         if (application.isEmpty()) {
-            return Reply.text(404, "no application has this name now; /api/v1/status lists them");
+            return Reply.text(
+                    404, "there is currently no application with this name; /api/v1/status lists the applications");
         }
         SharedConfig decided = shared.get();
         RegistryStatus.OwnSettings own = now.ownSettings().get(name);

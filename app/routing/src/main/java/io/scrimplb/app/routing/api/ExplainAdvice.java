@@ -57,7 +57,7 @@ final class ExplainAdvice {
                 .forEach(problem -> advice.add("Known problem: " + problem.sentence()));
         if (hasNoAddress(request.host())) {
             advice.add(request.host()
-                    + " has no address in DNS, so most clients do not find it. Add a record that leads to the load"
+                    + " has no address in DNS, so most clients cannot find it. Add a record that points to the load"
                     + " balancer.");
         }
         return advice;
@@ -82,7 +82,7 @@ final class ExplainAdvice {
         }
         return Suggestion.closest(host, byHost.keySet())
                 .filter(found -> !found.equalsIgnoreCase(host))
-                .map(found -> "Did you mean " + found + "? " + byHost.get(found) + " is there.");
+                .map(found -> "Did you mean " + found + "? " + byHost.get(found) + " is served there.");
     }
 
     private boolean hasNoAddress(String host) {

@@ -45,7 +45,8 @@ public final class RolloutResources {
         if (version.isEmpty()
                 || !Set.of("version", "dry-run").containsAll(request.query().keySet())
                 || !Set.of("true", "false").contains(dryRun)) {
-            return Reply.text(400, "name the version, as in ?version=1.4.2; the only other parameter is dry-run=true");
+            return Reply.text(
+                    400, "specify the version, as in ?version=1.4.2; the only other parameter is dry-run=true");
         }
         boolean onlyShown = Boolean.parseBoolean(dryRun);
         try {
@@ -62,10 +63,13 @@ public final class RolloutResources {
             }
             throw new IOException(e);
         } catch (TimeoutException e) {
-            return Reply.text(504, "no answer in " + WAIT_SECONDS + " s; look at the application before you try again");
+            return Reply.text(
+                    504, "timed out after " + WAIT_SECONDS + " s; check the application's status before you try again");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return Reply.text(504, "this load balancer is about to stop; look at the application at another one");
+            return Reply.text(
+                    504,
+                    "this load balancer is shutting down; check the application's status on another load balancer");
         }
     }
 

@@ -366,7 +366,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
                         .map(cause -> "the routes, because of a bug; please report the error in the log"))
                 .completeOnTimeout(
                         Optional.of("the routes, which were not updated within " + RELOAD_SECONDS
-                                + " s; look at the log and at 'scrimp status'"),
+                                + " s; check the log and 'scrimp status'"),
                         RELOAD_SECONDS,
                         TimeUnit.SECONDS)
                 .join();

@@ -128,7 +128,7 @@ public final class ClientGate implements AutoCloseable {
     }
 
     List<String> notReady() {
-        return inForce ? List.of() : List.of("the shared state is not in force yet");
+        return inForce ? List.of() : List.of("the shared state is not in effect yet");
     }
 
     @Override

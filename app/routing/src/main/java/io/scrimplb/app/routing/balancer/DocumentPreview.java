@@ -89,11 +89,11 @@ record DocumentPreview(LoadBalancerConfig file, TlsConfig startedTls, ControlLoo
         } catch (TimeoutException e) {
             throw new StoreException(
                     StoreException.Kind.UNAVAILABLE,
-                    "this load balancer is busy or about to stop; try again, or ask another one");
+                    "this load balancer is busy or shutting down; try again, or use another load balancer");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new StoreException(
-                    StoreException.Kind.CLOSED, "this load balancer is about to stop; ask another one");
+                    StoreException.Kind.CLOSED, "this load balancer is shutting down; try another load balancer");
         }
     }
 
@@ -108,14 +108,14 @@ record DocumentPreview(LoadBalancerConfig file, TlsConfig startedTls, ControlLoo
                         file.staticBackends().stream()
                                 .filter(backend -> added.contains(backend.name()))
                                 .map(backend -> backend.name()
-                                        + " is in the configuration file already, and this document replaces it"),
+                                        + " is already defined in the configuration file, and this document replaces"
+                                        + " that definition"),
                         known.applications().stream()
                                 .filter(one -> added.contains(one.name()))
                                 .filter(one -> one.endpoints().stream()
                                         .anyMatch(endpoint -> !endpoint.member().equals(EndpointSpec.STATIC_MEMBER)))
-                                .map(
-                                        one -> one.name()
-                                                + " exists already, and this document gets requests of it and decides its settings"))
+                                .map(one -> one.name() + " already exists; this document will receive a share of its"
+                                        + " requests and determine its settings"))
                 .toList();
         return new Effects(lines, List.of(), !lines.isEmpty());
     }

@@ -101,7 +101,7 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
             }
             return InetAddress.getByName("0.0.0.0");
         } catch (UnknownHostException e) {
-            throw new IllegalStateException("an IP address needs no name server", e);
+            throw new IllegalStateException("unexpected DNS lookup for an IP address", e);
         }
     }
 }

@@ -148,7 +148,7 @@ public final class Readiness implements MembershipEvents, Feature {
         if (inNoCluster.getAsBoolean()) {
             // The next call may come after the join, but before its view.
             beginToAsk();
-            return List.of("in no cluster yet");
+            return List.of("not in a cluster yet");
         }
         // Before the next check, which passes in a cluster without backends.
         boolean waits = !settled && nanoTime.getAsLong() - startedNanos <= limit(ISOLATION_NANOS);

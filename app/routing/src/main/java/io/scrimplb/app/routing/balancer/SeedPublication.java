@@ -71,7 +71,7 @@ public final class SeedPublication implements AutoCloseable {
                 && provider.store().isPresent()) {
             log.warn(
                     "{} is published at {}, but only this machine can reach it: set bind-address or"
-                            + " advertise-address to one that others can reach",
+                            + " advertise-address to an address that other machines can reach",
                     AddressText.of(first),
                     provider.location());
         }

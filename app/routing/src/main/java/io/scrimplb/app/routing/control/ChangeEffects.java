@@ -141,7 +141,7 @@ public final class ChangeEffects {
             if (!weight.equals(oldWeight)) {
                 changes.add(object
                         + weight.map(chosen -> " gets the weight " + chosen + " instead of " + endpoint.weight())
-                                .orElse(" gets the weight of its own definition"));
+                                .orElse(" returns to the weight in its own definition"));
             }
         }
         if (lost && left == 0) {
@@ -168,7 +168,7 @@ public final class ChangeEffects {
             changes.add(name + " is open again");
         } else {
             outages.add(name + " is closed"
-                    + after.get().until().map(end -> " until " + end).orElse(" until somebody ends the maintenance")
+                    + after.get().until().map(end -> " until " + end).orElse(" until maintenance is turned off")
                     + (after.get().allowed().isEmpty()
                             ? ""
                             : ", except for " + String.join(", ", after.get().allowed())));
@@ -190,14 +190,15 @@ public final class ChangeEffects {
                 .findFirst();
         if (application.isEmpty()) {
             if (decision.owner().isEmpty()) {
-                doubts.add("no application is called " + name + " now; "
+                doubts.add("there is currently no application named " + name + "; "
                         + known.applications().stream()
                                 .map(ApplicationStatus::name)
                                 .filter(other -> UpstreamSpec.localName(other).equals(name))
                                 .findFirst()
-                                .map(other -> other + " belongs to a tenant and does not get this, unless you "
-                                        + ApplicationNames.howToGive(other))
-                                .orElse("this applies when one appears"));
+                                .map(other ->
+                                        other + " belongs to a tenant, so this change does not apply to it unless you "
+                                                + ApplicationNames.howToGive(other))
+                                .orElse("the change will apply when it appears"));
             }
             return;
         }
@@ -207,25 +208,25 @@ public final class ChangeEffects {
         new TreeSet<>(decision.endpoints().keySet())
                 .stream()
                         .filter(address -> !present.contains(address))
-                        .forEach(address -> doubts.add(name + " has no endpoint " + EndpointLabels.ofUnknown(address)
-                                + " now; this applies when it appears"));
+                        .forEach(address -> doubts.add(name + " currently has no endpoint "
+                                + EndpointLabels.ofUnknown(address) + "; the change will apply when it appears"));
     }
 
     private void checkMember(String name, AdminState state) {
         MemberStatus run = members.get(name);
         if (run != null) {
-            doubts.add(name + " is only this run of the backend; use members/" + run.host()
-                    + " for what should last longer");
+            doubts.add(name + " identifies the backend only until it restarts; use members/" + run.host()
+                    + " for a permanent setting");
         } else if (members.values().stream()
                 .anyMatch(member ->
                         member.role() == Role.LOAD_BALANCER && member.host().equals(name))) {
             if (state != AdminState.ENABLED) {
-                changes.add("no alert tells that the load balancer " + name + " is lost");
+                changes.add("no alert will be sent if the load balancer " + name + " is lost");
             }
         } else if (members.values().stream()
                 .noneMatch(
                         member -> member.role() == Role.BACKEND && member.host().equals(name))) {
-            doubts.add("no backend is called " + name + " now; this applies when one appears");
+            doubts.add("there is currently no backend named " + name + "; the change will apply when it appears");
         }
     }
 
@@ -233,7 +234,7 @@ public final class ChangeEffects {
         ApplicationDefaults old = fromFile.with(before);
         ApplicationDefaults now = fromFile.with(after);
         if (!before.defaults().equals(after.defaults())) {
-            compare("applications that set nothing themselves", "", old, now);
+            compare("applications that use the defaults", "", old, now);
         }
         Set<String> names = new TreeSet<>(decided);
         names.removeIf(name -> before.application(name)
@@ -284,8 +285,7 @@ public final class ChangeEffects {
             }
             checkLogins(object, filters, List.of());
             if (old.equals(now)) {
-                changes.add(
-                        object + ": a value of its filters changes that is not shown, such as a password or a header");
+                changes.add(object + ": a hidden value in its filters changes, such as a password or a header");
             }
         }
         Set<String> paths = new TreeSet<>(old.keySet());

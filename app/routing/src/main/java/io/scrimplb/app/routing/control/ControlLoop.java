@@ -128,7 +128,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
             List<LeasedEndpoint> leased,
             TlsMaterial material) {
         if (!started.compareAndSet(false, true)) {
-            throw new IllegalStateException("the control loop was started before");
+            throw new IllegalStateException("the control loop has already been started");
         }
         registry.policy(policy);
         registry.staticApplications(staticApplications);

@@ -27,7 +27,7 @@ final class ProblemTracker {
 
     ProblemTracker(Logger log) {
         this.log = log;
-        this.limiter = new LogLimiter(log, "changes of problems");
+        this.limiter = new LogLimiter(log, "problem changes");
     }
 
     LogLimiter limiter() {

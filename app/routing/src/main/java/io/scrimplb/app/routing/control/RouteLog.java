@@ -29,7 +29,7 @@ final class RouteLog {
 
     RouteLog(Logger log) {
         this.log = log;
-        this.limiter = new LogLimiter(log, "changes of applications");
+        this.limiter = new LogLimiter(log, "application changes");
     }
 
     LogLimiter limiter() {

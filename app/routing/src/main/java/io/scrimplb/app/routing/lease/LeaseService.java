@@ -156,8 +156,8 @@ public final class LeaseService implements Feature {
             }
             Lease lease = table.renew(wanted, request.length(), request.by(), worker.nanoTime())
                     .orElseThrow(() -> refused(
-                            "there are too many or too long announcements; remove those that are not needed, shorten their lists,"
-                                    + " or raise limits.memory of the load balancer",
+                            "the announcements are too numerous or too large; remove those that are not"
+                                    + " needed, shorten their lists, or raise limits.memory of the load balancer",
                             true));
             boolean known = before != null && before.endpoint().equals(wanted);
             Duration timeout = known && storage.saved().isDone() ? CHECK_AGAIN : STORE_WAIT;
@@ -314,7 +314,7 @@ public final class LeaseService implements Feature {
         return worker.submit(task)
                 .exceptionally(failure -> CompletableFuture.failedFuture(
                         failure instanceof RejectedExecutionException
-                                ? new LeaseException("this load balancer is stopping; ask another one", true)
+                                ? new LeaseException("this load balancer is stopping; try another load balancer", true)
                                 : failure))
                 .thenCompose(answer -> answer);
     }

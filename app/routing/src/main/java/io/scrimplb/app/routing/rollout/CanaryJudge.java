@@ -58,21 +58,23 @@ final class CanaryJudge {
         if (Math.min(current.requests(), canary.requests()) < rules.minRequests()) {
             return new Verdict(
                     Result.UNDECIDED,
-                    "too few requests to judge it: it has had " + canary.requests() + " and the current version "
-                            + current.requests() + ", and each needs " + rules.minRequests());
+                    "too few requests to evaluate it: it has received " + canary.requests()
+                            + " and the current version " + current.requests() + ", but each needs "
+                            + rules.minRequests());
         }
         if (failsMore || isSlower) {
             return new Verdict(
                     Result.UNDECIDED,
                     (failsMore ? failures(current, canary) : latencies(current, canary))
-                            + "; that may be chance so far");
+                            + "; the difference is not yet statistically significant");
         }
         long left = rules.stepTime().minus(elapsed).toSeconds();
         return left > 0
                 ? new Verdict(
                         Result.UNDECIDED,
-                        "it does well in " + canary.requests() + " requests; the next step comes in " + left + " s")
-                : new Verdict(Result.GOOD, "it did well in " + canary.requests() + " requests");
+                        "it has performed well over " + canary.requests() + " requests; the next step is in " + left
+                                + " s")
+                : new Verdict(Result.GOOD, "it performed well over " + canary.requests() + " requests");
     }
 
     private static boolean isSlower(LatencyDistribution current, LatencyDistribution canary, int maxExtraPercent) {
@@ -112,7 +114,7 @@ final class CanaryJudge {
     private static String failures(VersionSample current, VersionSample canary) {
         return String.format(
                 Locale.ROOT,
-                "it failed %.1f %% of %d requests, and the current version %.1f %%",
+                "it failed %.1f %% of %d requests, compared with %.1f %% for the current version",
                 100 * canary.failureShare(),
                 canary.requests(),
                 100 * current.failureShare());
@@ -121,7 +123,8 @@ final class CanaryJudge {
     private static String latencies(VersionSample current, VersionSample canary) {
         return String.format(
                 Locale.ROOT,
-                "it took %.1f ms for the median of %d requests, and the current version %.1f ms",
+                "its median response time was %.1f ms over %d requests, compared with %.1f ms for the"
+                        + " current version",
                 1000 * canary.latencies().percentile(MEDIAN),
                 canary.latencies().count(),
                 1000 * current.latencies().percentile(MEDIAN));

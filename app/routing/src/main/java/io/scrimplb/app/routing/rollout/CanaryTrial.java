@@ -74,12 +74,12 @@ final class CanaryTrial {
         }
         if (downgrade) {
             // It may be a forgotten machine that has started.
-            return undecided("it is older than the current version, so only a person can promote it");
+            return undecided("it is older than the current version, so it must be promoted manually");
         }
         boolean good = verdict.result() == CanaryJudge.Result.GOOD;
         if (!own.fit() || (good && fitFor.compareTo(rules.stepTime()) < 0)) {
-            return undecided(
-                    "an endpoint of it is or was out of use; the next step comes when all have been fit for a whole step");
+            return undecided("one of its endpoints is or was unavailable; the roll-out continues once all of them"
+                    + " have been healthy for a whole step");
         }
         return verdict;
     }

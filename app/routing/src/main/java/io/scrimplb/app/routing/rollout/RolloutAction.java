@@ -106,7 +106,7 @@ public enum RolloutAction {
             throw new Refused(entry.sentence() + "; there is nothing to hold");
         }
         if (version.equals(plan.current())) {
-            throw new Refused(version + " is the current version; hold the one that should not get more clients");
+            throw new Refused(version + " is the current version; hold the version that should not get more clients");
         }
         RolloutState next = state.withMark(version, new Mark(Mark.Kind.HELD, why, at));
         return entry.role() == Role.CANARY ? next.withStep(version, state.stepOf(version), at) : next;
@@ -121,7 +121,7 @@ public enum RolloutAction {
                 .max(Comparator.comparing((Entry other) -> other.role() == Role.REPLACED)
                         .thenComparing(other -> other.version().compareTo(current) < 0)
                         .thenComparing(Entry::version))
-                .orElseThrow(() -> new Refused("no earlier version runs that could serve instead of " + current
+                .orElseThrow(() -> new Refused("no earlier version is running that could replace " + current
                         + "; start one, or promote another version"));
         RolloutState next = chosen(state, before.version(), at, now).withMark(before.version(), lifted(at));
         // Versions that were replaced together come back together.

@@ -21,7 +21,7 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
     public static final RolloutPlan NONE = new RolloutPlan(ApplicationVersion.NONE, List.of(), SplitSpec.NONE);
 
     /** Why a version waits at a load balancer that has just joined. */
-    static final String UNDECIDED = "waits until the other load balancers have said which version serves";
+    static final String UNDECIDED = "waits until the other load balancers report which version they serve";
 
     public RolloutPlan {
         versions = List.copyOf(versions);
@@ -118,7 +118,7 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
      * @param serving those versions, as they are announced
      */
     public RolloutPlan withStandIns(Set<String> serving) {
-        String why = "serves for now, because the endpoints of " + current + " cannot";
+        String why = "serves temporarily, because the endpoints of " + current + " are unavailable";
         return new RolloutPlan(
                 current,
                 versions.stream()

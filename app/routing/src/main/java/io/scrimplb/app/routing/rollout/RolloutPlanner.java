@@ -144,14 +144,14 @@ final class RolloutPlanner {
 
     private Optional<String> objection(OfferedVersion other) {
         if (admitted.size() >= MAX_VERSIONS) {
-            return Optional.of("waits, because " + MAX_VERSIONS + " versions serve already");
+            return Optional.of("waits, because " + MAX_VERSIONS + " versions are already serving");
         }
         return admitted.stream()
                 .filter(one -> !one.isCompatibleWith(other))
                 .findFirst()
                 .map(one -> "waits, because it is not compatible with " + one.version()
-                        + (one.isElsewhere() ? ", which only other load balancers reach" : "")
-                        + "; it serves when that has stopped, or when you promote it");
+                        + (one.isElsewhere() ? ", which only other load balancers can reach" : "")
+                        + "; it will serve when that version stops, or when you promote it");
     }
 
     private void keep(OfferedVersion other, Role role, String why) {

@@ -239,7 +239,7 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
             if (backend.path.answered(answer.getKey(), answer.getValue().join())) {
                 changed = true;
                 log.info(
-                        "the endpoint at {} is reached {} now",
+                        "the endpoint at {} is now reached {}",
                         Endpoint.label(answer.getKey().direct()),
                         backend.path.isDirect(answer.getKey()) ? "directly" : "through its tunnel");
             }

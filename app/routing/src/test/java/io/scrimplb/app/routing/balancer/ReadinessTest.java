@@ -111,7 +111,7 @@ class ReadinessTest {
         inNoCluster = true;
         readiness.start();
         nanos += 2 * Readiness.SETTLE_WITHOUT_ROUTES_NANOS;
-        assertWaitsFor("in no cluster");
+        assertWaitsFor("not in a cluster");
         inNoCluster = false;
         assertWaitsFor("still being asked");
     }
@@ -245,7 +245,7 @@ class ReadinessTest {
         certificates = List.of();
         assertWaitsFor("not bound");
         inNoCluster = true;
-        assertWaitsFor("in no cluster");
+        assertWaitsFor("not in a cluster");
         readiness.leave();
         assertWaitsFor("draining");
     }

@@ -57,7 +57,8 @@ final class ChangeEffectsTest {
         cluster.limited("guest", TestCluster.token("wiki.test"), TestCluster.http("wiki", "wiki.test"));
 
         assertThat(effects("applications/wiki", "{'balance':'random'}"))
-                .anyMatch(line -> line.contains("wiki@wiki.test belongs to a tenant and does not get this"));
+                .anyMatch(line ->
+                        line.contains("wiki@wiki.test belongs to a tenant, so this change does not apply to it"));
         assertThat(effects("applications/wiki", "{'owner':'wiki.test'}"))
                 .containsExactly("the tenant at wiki.test gets the name wiki and its settings");
     }
@@ -65,18 +66,19 @@ final class ChangeEffectsTest {
     @Test
     void aNameThatNobodyHasIsDoubted() {
         assertThat(effects("applications/blok", "{'balance':'random'}"))
-                .contains("no application is called blok now; this applies when one appears");
+                .contains("there is currently no application named blok; the change will apply when it appears");
         assertThat(effects("applications/blog", "{'endpoints':{'10.0.0.9:80':{'state':'disabled'}}}"))
-                .containsExactly("blog has no endpoint 10.0.0.9:80 now; this applies when it appears");
+                .containsExactly("blog currently has no endpoint 10.0.0.9:80; the change will apply when it appears");
         assertThat(effects("members/web", "{'state':'disabled'}"))
-                .containsExactly("no backend is called web now; this applies when one appears");
+                .containsExactly("there is currently no backend named web; the change will apply when it appears");
         String run = cluster.registry.status().members().stream()
                 .filter(member -> member.host().equals("web1"))
                 .findFirst()
                 .orElseThrow()
                 .handle();
         assertThat(effects("members/" + run, "{'state':'disabled'}"))
-                .contains(run + " is only this run of the backend; use members/web1 for what should last longer");
+                .contains(run
+                        + " identifies the backend only until it restarts; use members/web1 for a permanent setting");
     }
 
     @Test
@@ -87,7 +89,7 @@ final class ChangeEffectsTest {
                 .orElseThrow()
                 .host();
         assertThat(effects("members/" + balancer, "{'state':'disabled'}"))
-                .containsExactly("no alert tells that the load balancer " + balancer + " is lost");
+                .containsExactly("no alert will be sent if the load balancer " + balancer + " is lost");
     }
 
     @Test
@@ -97,7 +99,7 @@ final class ChangeEffectsTest {
                         "blog: web1:3000 gets the weight 5 instead of 100",
                         "blog: balance.policy is random instead of p2c");
         assertThat(effects("defaults/applications", "{'queue-size':1}"))
-                .containsExactly("applications that set nothing themselves: queue-size is 1 instead of 100");
+                .containsExactly("applications that use the defaults: queue-size is 1 instead of 100");
         assertThat(effects("static-backends/legacy", "{'addresses':['10.0.0.7:80']}"))
                 .containsExactly("legacy is served from 10.0.0.7:80");
     }
@@ -109,7 +111,7 @@ final class ChangeEffectsTest {
         for (String document : List.of("applications/blog", "defaults/applications", "static-backends/old")) {
             String addresses = document.startsWith("static") ? "'addresses':['10.0.0.7:80']," : "";
             assertThat(effects(document, "{" + addresses + filters + "}").get(0))
-                    .contains("auth names the login soo", "get 503");
+                    .contains("auth refers to the login soo", "get 503");
         }
     }
 
@@ -120,8 +122,7 @@ final class ChangeEffectsTest {
 
         assertThat(effects(SharedConfig.EMPTY, first)).containsExactly("blog: filters[0].auth.users.anna is ********");
         assertThat(effects(first, config("applications/blog", users.formatted("b".repeat(53)))))
-                .containsExactly(
-                        "blog: a value of its filters changes that is not shown, such as a password or a header");
+                .containsExactly("blog: a hidden value in its filters changes, such as a password or a header");
     }
 
     @Test

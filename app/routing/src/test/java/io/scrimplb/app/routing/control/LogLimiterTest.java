@@ -34,7 +34,7 @@ class LogLimiterTest {
         assertThat(log.lines)
                 .hasSize(LogLimiter.LINES + 1)
                 .last()
-                .isEqualTo((999 - LogLimiter.LINES) + " further changes of applications are not shown");
+                .isEqualTo((999 - LogLimiter.LINES) + " more application changes are not shown");
     }
 
     @Test
@@ -45,7 +45,7 @@ class LogLimiterTest {
         }
         assertThat(log.lines).hasSize(LogLimiter.LINES);
         tracker.settle(List.of(), START.plus(LogLimiter.WINDOW));
-        assertThat(log.lines.get(LogLimiter.LINES)).contains("further changes of problems are not shown");
+        assertThat(log.lines.get(LogLimiter.LINES)).contains("more problem changes are not shown");
         assertThat(log.lines).last().asString().startsWith("no longer: application a: refused 99");
     }
 

@@ -58,7 +58,7 @@ final class ApplicationChecksTest {
         try (ApplicationChecks checks = new ApplicationChecks((name, ready) -> {})) {
             Application blog = application(broken.getAddress().getPort(), "/blog", "{\"filters\":[" + filter + "]}");
             assertThat(checks.checkOnce(blog, broken.getAddress(), true).get().reason())
-                    .contains("answered 500");
+                    .contains("returned 500");
         } finally {
             broken.stop(0);
         }

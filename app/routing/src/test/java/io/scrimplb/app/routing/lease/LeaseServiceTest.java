@@ -307,7 +307,7 @@ class LeaseServiceTest {
 
         assertThatThrownBy(() -> announce(request))
                 .hasCauseInstanceOf(LeaseException.class)
-                .hasMessageContaining("stopping; ask another one");
+                .hasMessageContaining("stopping; try another load balancer");
     }
 
     @Test
@@ -321,7 +321,7 @@ class LeaseServiceTest {
 
         assertThatThrownBy(() -> inFlight.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
                 .hasCauseInstanceOf(LeaseException.class)
-                .hasMessageContaining("stopping; ask another one");
+                .hasMessageContaining("stopping; try another load balancer");
     }
 
     @Test

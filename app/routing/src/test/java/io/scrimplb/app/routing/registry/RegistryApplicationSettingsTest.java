@@ -232,8 +232,7 @@ final class RegistryApplicationSettingsTest {
         assertThat(timeoutsAt("a.test")).isEqualTo(EndpointTimeouts.NONE);
         assertThat(cluster.registry.spec().timeouts()).isEqualTo(TimeoutSpec.defaults());
         assertThat(cluster.upstreamAt("a.test").filters()).isEmpty();
-        assertThat(String.join("\n", cluster.problems()))
-                .contains("client-idle", "must be the page itself", "compress");
+        assertThat(String.join("\n", cluster.problems())).contains("client-idle", "must be inline HTML", "compress");
     }
 
     @Test

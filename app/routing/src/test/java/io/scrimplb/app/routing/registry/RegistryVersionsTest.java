@@ -190,7 +190,7 @@ class RegistryVersionsTest {
                         .plan()
                         .versions())
                 .extracting(RolloutPlan.Entry::sentence)
-                .contains("2.5.1 serves for now, because the endpoints of 2.4.2 cannot");
+                .contains("2.5.1 serves temporarily, because the endpoints of 2.4.2 are unavailable");
     }
 
     private void startBoth() {

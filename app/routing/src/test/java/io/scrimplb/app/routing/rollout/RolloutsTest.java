@@ -345,7 +345,7 @@ class RolloutsTest {
         assertThatThrownBy(() -> a.decide(RolloutAction.PROMOTE, "2.5.2")).hasMessageEndingWith("it has 2.4.2, 2.5.1");
         assertThatThrownBy(() -> a.decide(RolloutAction.HOLD, "2.4.2")).hasMessageContaining("is the current version");
         assertThatThrownBy(() -> a.decide(RolloutAction.ROLL_BACK, "2.4.2"))
-                .hasMessageContaining("no earlier version runs");
+                .hasMessageContaining("no earlier version is running");
     }
 
     @Test
@@ -409,7 +409,8 @@ class RolloutsTest {
         b.tick(few);
         assertThat(a.pass(Duration.ofHours(1)).roles()).endsWith("canary 5");
         assertThat(a.rollouts.status(SimulatedBalancer.APP).progress())
-                .contains("too few requests to judge it: it has had 60 and the current version 60, and each needs 100");
+                .contains("too few requests to evaluate it: it has received 60 and the current version 60, but each"
+                        + " needs 100");
 
         a.meet(b);
         a.pass(Duration.ofSeconds(1)).meet(b);

@@ -44,7 +44,8 @@ public record Discovery(
     static Discovery of(JsonNode document, URI configured) throws IOException {
         String issuer = document.path("issuer").asText();
         if (!withoutSlash(issuer).equals(withoutSlash(configured.toString()))) {
-            throw new IOException("it calls itself \"" + MessageExcerpt.ofText(issuer) + "\"; make issuer the same");
+            throw new IOException(
+                    "it reports its issuer as \"" + MessageExcerpt.ofText(issuer) + "\"; set issuer to that value");
         }
         List<String> methods = texts(document.path("token_endpoint_auth_methods_supported"));
         return new Discovery(
@@ -86,7 +87,8 @@ public record Discovery(
         } catch (URISyntaxException bad) {
             // Reported below.
         }
-        throw new IOException("its " + name + " is not a URL with https; check the public address in its settings");
+        throw new IOException(
+                "its " + name + " is not an https URL; check the public address in the provider's settings");
     }
 
     /** Where the browser logs in. */

@@ -63,8 +63,8 @@ final class IdTokenValidator {
             fetch(source);
         }
         if (!isSigned(token)) {
-            throw new IOException(
-                    "its ID token is not signed with one of its public keys; let it sign with RS256 or ES256");
+            throw new IOException("its ID token is not signed with one of its public keys; configure the provider to"
+                    + " sign with RS256 or ES256");
         }
         JsonNode claims;
         try {
@@ -82,8 +82,9 @@ final class IdTokenValidator {
             // Its message quotes the token.
             throw new IOException(
                     invalid.hasExpired() || invalid.hasErrorCode(ErrorCodes.NOT_YET_VALID)
-                            ? "its ID token is not valid at this time; check the clocks of both machines"
-                            : "its ID token is of another issuer, is for another client, or lacks a claim; check issuer and client-id");
+                            ? "its ID token has expired or is not valid yet; check the clocks of both machines"
+                            : "its ID token has the wrong issuer or audience, or lacks a claim; check issuer"
+                                    + " and client-id");
         }
         if ((claims.has("azp") || claims.path("aud").size() > 1)
                 && !claims.path("azp").asText().equals(clientId)) {
@@ -101,7 +102,7 @@ final class IdTokenValidator {
             keys = new JsonWebKeySet(json.text(source.fetch())).getJsonWebKeys();
             fetched = clock.instant();
         } catch (JoseException | ClassCastException bad) {
-            throw new IOException("its jwks_uri has no set of keys", bad);
+            throw new IOException("its jwks_uri does not return a key set", bad);
         }
     }
 

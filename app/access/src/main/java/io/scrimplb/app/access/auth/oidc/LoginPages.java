@@ -35,10 +35,11 @@ public final class LoginPages {
                 403,
                 ErrorCause.NOT_ALLOWED,
                 "No access",
-                who(user) + "<p>This account may not use this page."
-                        + (user.email().isEmpty() ? " The provider has named no verified email address for it." : "")
-                        + "</p>"
-                        + button(logout));
+                who(user) + "<p>This account is not allowed to access this page."
+                        + (user.email().isEmpty()
+                                ? " The identity provider did not report a verified email address for this account."
+                                : "")
+                        + "</p>" + button(logout));
     }
 
     /** @param logout the path that logs out */
@@ -47,7 +48,7 @@ public final class LoginPages {
     }
 
     public static LocalReply loggedOut() {
-        return page(200, null, "Logged out", "<p>You are logged out here.</p>" + link("/", "Log in"));
+        return page(200, null, "Logged out", "<p>You are logged out of this site.</p>" + link("/", "Log in"));
     }
 
     /** It has a link instead of a redirect, which could go round for ever. */
@@ -55,7 +56,7 @@ public final class LoginPages {
         return page(
                 400,
                 ErrorCause.UNAUTHORIZED,
-                "The login has failed",
+                "Login failed",
                 "<p>" + escapedForHtml(reason) + "</p>" + link(page, "Try again"));
     }
 

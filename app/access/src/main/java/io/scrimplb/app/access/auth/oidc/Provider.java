@@ -118,7 +118,7 @@ public final class Provider implements AutoCloseable {
         try {
             Discovery found = client().discover();
             if (!outage.isEmpty()) {
-                log.info("login {}: the provider {} answers again", login, config.issuer());
+                log.info("login {}: the provider {} is responding again", login, config.issuer());
             }
             outage = "";
             return found;
@@ -183,7 +183,7 @@ public final class Provider implements AutoCloseable {
         // The message of a library may quote a token.
         String reason = failure instanceof IOException
                 ? String.valueOf(failure.getMessage())
-                : "its answer cannot be used (" + failure.getClass().getSimpleName() + ")";
+                : "its response is invalid (" + failure.getClass().getSimpleName() + ")";
         String text = MessageExcerpt.ofText(reason);
         if (!text.equals(before) && !closed) {
             log.warn("login {}: nobody can log in at {}: {}", login, config.issuer(), text);

@@ -63,15 +63,15 @@ final class ProviderClient {
         if (reply.status() == 401
                 || new String(reply.body(), StandardCharsets.UTF_8)
                         .matches("(?s).*\"(invalid|unauthorized)_client\".*")) {
-            throw new IOException(
-                    "it refuses this client; check client-id and client-secret, and allow client_secret_basic there");
+            throw new IOException("it rejected the client credentials; check client-id and client-secret, and enable"
+                    + " client_secret_basic at the provider");
         }
         if (reply.status() == 400 || new String(reply.body(), StandardCharsets.UTF_8).contains("\"invalid_grant\"")) {
             return Optional.empty();
         }
         JsonNode tokens = object(request, reply);
         if (!tokens.path("id_token").isTextual()) {
-            throw new IOException("it sends no ID token; allow the scope openid there");
+            throw new IOException("it sent no ID token; enable the openid scope at the provider");
         }
         JsonNode claims = validator.claims(
                 tokens.path("id_token").asText(),
@@ -125,21 +125,22 @@ final class ProviderClient {
         try {
             BoundedHttpClient.Reply reply = http.send(request);
             if (reply.header("X-Scrimp-Error").orElse("").equals(ErrorCause.UNAUTHORIZED.label())) {
-                throw new IOException("it is itself behind auth; leave its domain out with unless");
+                throw new IOException(
+                        "it is itself protected by the auth filter; exclude its domain with an 'unless' condition");
             }
             return reply;
         } catch (IOException e) {
             throw new IOException(
                     request.uri() + ": " + e.getMessage()
-                            + (e.getCause() instanceof SSLException ? "; for a private authority, set oidc.ca" : ""),
+                            + (e.getCause() instanceof SSLException ? "; for a private CA, set oidc.ca" : ""),
                     e);
         }
     }
 
     private JsonNode object(HttpRequest request, BoundedHttpClient.Reply reply) throws IOException {
         if (reply.status() != 200) {
-            throw new IOException(
-                    request.uri() + " answers " + reply.status() + "; check issuer, and that the provider runs");
+            throw new IOException(request.uri() + " returned " + reply.status()
+                    + "; check the issuer setting, and that the provider is running");
         }
         try {
             JsonNode document = json.readTree(reply.body());
@@ -149,6 +150,6 @@ final class ProviderClient {
         } catch (IOException notJson) {
             // Its message may quote a token.
         }
-        throw new IOException(request.uri() + " does not answer with a JSON object");
+        throw new IOException(request.uri() + " did not return a JSON object");
     }
 }

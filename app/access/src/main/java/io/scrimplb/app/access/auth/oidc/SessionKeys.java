@@ -85,7 +85,7 @@ public final class SessionKeys {
                     .put(encrypted)
                     .array());
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK cannot do AES-GCM", e);
+            throw new IllegalStateException("this JDK does not support AES-GCM", e);
         }
     }
 

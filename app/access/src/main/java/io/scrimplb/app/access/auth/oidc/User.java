@@ -40,11 +40,11 @@ public record User(String subject, String email, String name, List<String> group
     static User of(JsonNode token, JsonNode info) throws IOException {
         String subject = token.path("sub").asText();
         if (!SUBJECT.matcher(subject).matches()) {
-            throw new IOException("its ID token has no usable sub");
+            throw new IOException("its ID token has no valid 'sub' claim");
         }
         // OpenID Connect Core, 5.3.2.
         if (!info.isMissingNode() && !info.path("sub").asText().equals(subject)) {
-            throw new IOException("its userinfo is about another user than its ID token");
+            throw new IOException("its userinfo response and its ID token identify different users");
         }
         JsonNode listed = (token.has("groups") ? token : info).path("groups");
         List<String> groups = new ArrayList<>();

@@ -1,11 +1,11 @@
 paths:
   /api/v1/bans:
     get:
-      summary: The bans in force, sorted by address
+      summary: The active bans, sorted by address
       parameters:
-        - {name: address, in: query, description: Only the bans that keep this address or network out, schema: {type: string}}
-        - {name: after, in: query, description: The field next of the answer before, schema: {type: string}}
-        - {name: limit, in: query, description: Number of networks in the answer, schema: {type: integer, minimum: 0, maximum: 1000, default: 1000}}
+        - {name: address, in: query, description: Only the bans that cover this address or network, schema: {type: string}}
+        - {name: after, in: query, description: The value of `next` in the previous response, schema: {type: string}}
+        - {name: limit, in: query, description: Maximum number of networks to return, schema: {type: integer, minimum: 0, maximum: 1000, default: 1000}}
       responses:
         "200":
           description: A page of the list
@@ -15,9 +15,9 @@ paths:
                 type: object
                 required: [operator, automatic, bans]
                 properties:
-                  operator: {type: integer, description: Number of all bans of operators}
-                  automatic: {type: integer, description: Number of all bans after failed logins}
-                  next: {type: string, description: Missing on the last page}
+                  operator: {type: integer, description: Total number of bans set by operators}
+                  automatic: {type: integer, description: Total number of bans caused by failed logins}
+                  next: {type: string, description: Absent on the last page}
                   bans:
                     type: array
                     items:
@@ -27,10 +27,10 @@ paths:
                         address: {type: string, description: An address or a network}
                         source: {enum: [operator, automatic]}
                         since: {type: string, format: date-time}
-                        until: {type: string, format: date-time, description: Missing if it lasts until it is lifted}
+                        until: {type: string, format: date-time, description: Absent if the ban lasts until it is lifted}
         default: {$ref: "#/components/responses/Error"}
     post:
-      summary: Bans addresses and networks on all load balancers. An earlier ban that lasts longer stays in force
+      summary: Ban addresses and networks on all load balancers. An existing ban that lasts longer is kept
       requestBody:
         content:
           application/json:
@@ -47,7 +47,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v1/unbans:
     post:
-      summary: Lifts the bans of exactly these addresses and networks, and their automatic bans
+      summary: Lift the bans, including automatic bans, of exactly these addresses and networks
       requestBody:
         content:
           application/json:
@@ -64,7 +64,7 @@ paths:
 components:
   responses:
     BanChange:
-      description: Done. The status is 202 if a majority of the load balancers has not stored it
+      description: The change was applied. The status is 202 if it is not yet stored on a majority of the load balancers
       content:
         application/json:
           schema:
@@ -72,14 +72,14 @@ components:
             required: [message, warnings, provisional, saved-on, missing]
             properties:
               message: {type: string}
-              warnings: {type: array, items: {type: string}, description: Five at most}
+              warnings: {type: array, items: {type: string}, description: At most five entries}
               provisional: {type: boolean}
               saved-on: {type: array, items: {type: string}}
               missing: {type: object, additionalProperties: {type: string}}
   schemas:
     BanAddresses:
       type: array
-      description: IPv4 and IPv6 addresses, and networks of at most /8 and /16
+      description: IP addresses, and networks no larger than /8 for IPv4 or /16 for IPv6
       minItems: 1
       maxItems: 4000
       items: {type: string}

@@ -2,10 +2,10 @@
 paths:
   /api/v1/session:
     get:
-      summary: Who the caller is, or how it can log in
+      summary: The caller's identity, or the available login methods
       responses:
         "200":
-          description: name, role and owner if the caller may read; ways unless it has logged in
+          description: Contains `name`, `role` and `owner` if the caller has read access, and `ways` if it is not logged in
           content:
             application/json:
               schema:
@@ -13,11 +13,11 @@ paths:
                 properties:
                   name: {type: string}
                   role: {enum: [operator, viewer]}
-                  owner: {type: boolean, description: Whether it may invite machines and add applications of this machine}
+                  owner: {type: boolean, description: Whether the caller may invite machines and add applications on this machine}
                   ways: {type: array, items: {enum: [link, token, password]}}
-                  login-url: {type: string, description: "Leads a browser through the login, and then to /#/login/TICKET"}
+                  login-url: {type: string, description: URL that takes a browser through the login and then to /#/login/TICKET}
     post:
-      summary: Begins a session, with a ticket or with a user and a password
+      summary: Start a session, with a ticket or with a user name and password
       requestBody:
         required: true
         content:
@@ -42,13 +42,13 @@ paths:
                   expires: {type: string, format: date-time}
         default: {$ref: "#/components/responses/Error"}
     delete:
-      summary: Ends the session of the caller
+      summary: End the caller's session
       responses:
         "200": {$ref: "#/components/responses/Text"}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/tickets:
     post:
-      summary: Makes a link that logs in once, as scrimp console does. Needs the admin-token or the Unix socket
+      summary: Create a single-use login link, as scrimp console does. Requires the admin-token or the Unix socket
       requestBody:
         content:
           application/json:
@@ -69,12 +69,12 @@ paths:
                   ticket: {type: string}
                   role: {enum: [operator, viewer]}
                   expires: {type: string, format: date-time}
-                  ssh-forward: {type: string, description: "The value of ssh -L, if only this machine can open the link"}
+                  ssh-forward: {type: string, description: "Argument for ssh -L, if the link can be opened only on this machine"}
                   note: {type: string}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/password-hashes:
     post:
-      summary: Makes the hash of a password, as scrimp hash-password does
+      summary: Hash a password, as scrimp hash-password does
       requestBody:
         required: true
         content:
@@ -87,7 +87,7 @@ paths:
             example: {password: open sesame}
       responses:
         "200":
-          description: For the filter auth, or for a user of the console
+          description: A hash for the auth filter or for a console user
           content:
             application/json:
               schema:
@@ -98,6 +98,6 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /login:
     get:
-      summary: Only at the domain of the console. Asks the login who the user is, and redirects to the page with a ticket
+      summary: Authenticate the user with the configured login, and redirect to the console with a ticket. Available only at the console's domain
       responses:
         default: {$ref: "#/components/responses/Text"}

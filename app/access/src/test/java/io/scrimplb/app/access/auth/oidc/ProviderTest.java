@@ -231,7 +231,7 @@ class ProviderTest {
     void userinfoAboutAnotherUserIsRefused() {
         remote.userinfo = info -> info.put("sub", "u-2").putArray("groups").add("admins");
 
-        assertFails(claims -> {}, "another user");
+        assertFails(claims -> {}, "different users");
     }
 
     @Test
@@ -241,7 +241,7 @@ class ProviderTest {
 
         remote.away = true;
         pass(Duration.ofMinutes(1));
-        assertThat(provider.problems()).singleElement().asString().contains(remote.url(), "answers 502");
+        assertThat(provider.problems()).singleElement().asString().contains(remote.url(), "returned 502");
         assertThat(done(provider.discovery())).isCompletedExceptionally();
 
         remote.away = false;
@@ -296,8 +296,8 @@ class ProviderTest {
 
     @ParameterizedTest
     @CsvSource({
-        "issuer, https://other.test, calls itself",
-        "token_endpoint, http://192.0.2.1/token, token_endpoint is not a URL with https",
+        "issuer, https://other.test, reports its issuer as",
+        "token_endpoint, http://192.0.2.1/token, token_endpoint is not an https URL",
         "jwks_uri, file:///etc/passwd, jwks_uri",
         "authorization_endpoint, javascript:alert(1), authorization_endpoint"
     })

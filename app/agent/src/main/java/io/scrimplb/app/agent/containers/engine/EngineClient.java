@@ -213,7 +213,7 @@ public final class EngineClient implements AutoCloseable {
                 return;
             }
             if (message.decoderResult().isFailure()) {
-                throw new IOException("its answer is not HTTP, or is cut off");
+                throw new IOException("its response is truncated or is not HTTP");
             }
             if (message instanceof HttpResponse response) {
                 status = response.status().code();
@@ -238,7 +238,7 @@ public final class EngineClient implements AutoCloseable {
                 int line = isStreaming() ? bytes.bytesBefore((byte) '\n') + 1 : 0;
                 bytes.readBytes(body, line > 0 ? line : bytes.readableBytes());
                 if (body.size() > MAX_ANSWER_BYTES) {
-                    throw new IOException("its answer has more than " + (MAX_ANSWER_BYTES >> 20) + " MiB");
+                    throw new IOException("its response is larger than " + (MAX_ANSWER_BYTES >> 20) + " MiB");
                 }
                 if (events != null && line > 0) {
                     events.event(json.readTree(body.toByteArray()));

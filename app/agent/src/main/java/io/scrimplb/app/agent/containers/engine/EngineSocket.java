@@ -44,7 +44,7 @@ public final class EngineSocket {
                 .or(() -> usual.stream().filter(Files::exists).findFirst())
                 .map(UnixDomainSocketAddress::of)
                 .orElseThrow(() -> new IOException(
-                        "found no socket of Docker or Podman that this user can see, such as " + usual.get(0)));
+                        "found no Docker or Podman socket that is visible to this user, such as " + usual.get(0)));
     }
 
     /** Of root, then of this user, then of Docker Desktop. */

@@ -23,7 +23,7 @@ public record Image(Map<String, String> labels, Map<String, String> variables, O
     public static Image of(JsonNode json, Set<String> wanted) {
         return json.isObject()
                 ? new Image(Container.labels(json), Container.variables(json, wanted), Optional.empty())
-                : unknown("the engine does not know it");
+                : unknown("the container engine cannot find it");
     }
 
     public static Image unknown(String why) {

@@ -4,7 +4,7 @@ paths:
       summary: The applications of this process, which can be deployed here
       responses:
         "200":
-          description: Their names, and those with a deploy that runs
+          description: The application names, and the applications with a deploy in progress
           content:
             application/json:
               schema:
@@ -15,7 +15,7 @@ paths:
                   running: {$ref: "#/components/schemas/Names"}
   /api/v1/deploys/{name}:
     post:
-      summary: Begin a deploy, as 'scrimp deploy' does. It is abandoned unless it is renewed every ten seconds. 409 if another one runs
+      summary: Start a deploy, as 'scrimp deploy' does. It is abandoned unless it is renewed every ten seconds. Returns 409 if another deploy is running
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}, example: unknown}
       requestBody:
@@ -37,41 +37,41 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v1/deploys/{name}/renew:
     post:
-      summary: Keep a deploy going, and see how far it has come
+      summary: Renew a deploy and get its progress
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}, example: unknown}
         - {name: id, in: query, required: true, schema: {type: string}, example: 1f}
         - name: signal
           in: query
-          description: succeeded and failed say that the restart has ended
+          description: The values succeeded and failed report the result of the restart
           schema: {enum: [alive, succeeded, failed, aborted]}
       responses:
         "200": {$ref: "#/components/responses/Deploy"}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/deploys/{name}/promote:
     post:
-      summary: Give all clients to the canary that was deployed here. 404 if there is none
+      summary: Send all clients to the canary that was deployed here. Returns 404 if there is none
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}, example: unknown}
-        - {name: version, in: query, description: Only if the canary or the last deploy has this version, schema: {type: string}}
-        - {name: dry-run, in: query, description: Only says what would change, schema: {type: boolean}}
+        - {name: version, in: query, description: Act only if the canary or the last deploy has this version, schema: {type: string}}
+        - {name: dry-run, in: query, description: "Report what would change, without changing it", schema: {type: boolean}}
       responses:
         "200": {$ref: "#/components/responses/DeployDecision"}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/deploys/{name}/roll-back:
     post:
-      summary: Withdraw the canary that was deployed here, or else undo the last deploy. 404 if there is none
+      summary: Withdraw the canary that was deployed here, or else undo the last deploy. Returns 404 if there is none
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}, example: unknown}
-        - {name: version, in: query, description: Only if the canary or the last deploy has this version, schema: {type: string}}
-        - {name: dry-run, in: query, description: Only says what would change, schema: {type: boolean}}
+        - {name: version, in: query, description: Act only if the canary or the last deploy has this version, schema: {type: string}}
+        - {name: dry-run, in: query, description: "Report what would change, without changing it", schema: {type: boolean}}
       responses:
         "200": {$ref: "#/components/responses/DeployDecision"}
         default: {$ref: "#/components/responses/Error"}
 components:
   responses:
     Deploy:
-      description: How far the deploy has come
+      description: Progress of the deploy
       content:
         application/json:
           schema:
@@ -79,12 +79,12 @@ components:
             required: [id, state, lines, detail]
             properties:
               id: {type: string}
-              state: {enum: [working, holding, done, failed], description: The restart may begin in the state holding}
-              lines: {type: array, items: {type: string}, description: What has happened. The last line is the result}
+              state: {enum: [working, holding, done, failed], description: The restart may begin once the state is `holding`}
+              lines: {type: array, items: {type: string}, description: Progress messages. The last line is the result}
               warnings: {type: array, items: {type: string}, description: The lines that must not be overlooked}
-              detail: {type: string, description: What it waits for}
+              detail: {type: string, description: What the deploy is waiting for}
     DeployDecision:
-      description: The loser is withdrawn
+      description: The version that was not chosen has been withdrawn
       content:
         application/json:
           schema:

@@ -18,15 +18,16 @@ paths:
                       required: [name, application]
                       properties:
                         name: {type: string}
-                        application: {type: string, description: As the value of --app}
+                        application: {type: string, description: The application in the syntax of --app}
                         routes: {type: array, items: {type: string}}
                         targets: {type: array, items: {type: string}}
                         defined-in: {type: string, description: "A file, a container or a flag"}
                         editable: {type: boolean, description: Whether it has an application file that these calls can change}
     post:
       summary: >-
-        Write the file of an application of this machine, as scrimp add does. For an existing name, only what is given changes.
-        Needs the admin-token or an operator's session, and the Unix socket to set a directory, a socket or a unit
+        Write an application file on this machine, as scrimp add does. For an existing application, only the given
+        settings change. Requires the admin-token or an operator's session. A directory, socket or unit can be set
+        only through the Unix socket
       parameters:
         - {$ref: "#/components/parameters/DryRun"}
         - {$ref: "#/components/parameters/Confirm"}
@@ -38,16 +39,16 @@ paths:
               type: object
               required: [application]
               properties:
-                application: {type: string, description: "As the value of --app. For an existing application, the name is enough"}
-                settings: {type: object, description: "Further keys of the application. Each replaces the present value, and null removes it"}
-                revision: {type: string, description: The change gets 412 unless the file still has this revision}
+                application: {type: string, description: "The application in the syntax of --app. For an existing application, the name is enough"}
+                settings: {type: object, description: "Additional keys of the application. Each replaces the current value, and null removes it"}
+                revision: {type: string, description: The change fails with 412 unless the file still has this revision}
             example: {application: "wiki=8082,example.com/wiki"}
       responses:
         "200": {$ref: "#/components/responses/LocalChange"}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/local-applications/{name}:
     get:
-      summary: The file of an application. Needs the same rights as a change. 409 if a label, a flag or the configuration file defines it
+      summary: The file of an application. Requires the same permissions as a change. Returns 409 if the application is defined by a label, a flag or the configuration file
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}, example: wiki}
       responses:
@@ -62,11 +63,11 @@ paths:
                   name: {type: string}
                   defined-in: {type: string, description: The path of the file}
                   text: {type: string, description: "The whole file, which may define other applications too"}
-                  keys: {type: object, description: "The keys of this application, with all values as strings. Absent if the file has a mistake"}
+                  keys: {type: object, description: "The keys of this application, with all values as strings. Absent if the file is invalid"}
                   revision: {type: string}
         default: {$ref: "#/components/responses/Error"}
     put:
-      summary: Replace the text of that file, as scrimp edit does. 422 if it has a mistake; the application then stays as it was
+      summary: Replace the text of an application's file, as scrimp edit does. Returns 422 and changes nothing if the text is invalid
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}, example: wiki}
         - {$ref: "#/components/parameters/DryRun"}
@@ -80,13 +81,13 @@ paths:
               required: [text]
               properties:
                 text: {type: string}
-                revision: {type: string, description: The change gets 412 unless the file still has this revision}
+                revision: {type: string, description: The change fails with 412 unless the file still has this revision}
             example: {text: "{port: 8082, domains: example.com, paths: /wiki}"}
       responses:
         "200": {$ref: "#/components/responses/LocalChange"}
         default: {$ref: "#/components/responses/Error"}
     delete:
-      summary: Remove an application from its file, or reopen the paths that are closed for a name. 409 if a label, a flag or the configuration file defines it
+      summary: Remove an application from its file, or reopen its closed paths. Returns 409 if the application is defined by a label, a flag or the configuration file
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}, example: wiki}
         - {$ref: "#/components/parameters/DryRun"}
@@ -97,7 +98,7 @@ paths:
 components:
   responses:
     LocalChange:
-      description: It is saved and in force, or with dry-run what it would do
+      description: The change was saved and applied. With dry-run, the effects that it would have
       content:
         application/json:
           schema:
@@ -109,7 +110,7 @@ components:
               notes: {type: array, items: {type: string}}
               replaces: {type: string, description: The former target and routes of the application}
               defined-in: {type: string, description: The file that was written}
-              let-in: {type: boolean, description: "True if a removal has removed nothing, but has let in the endpoints that were left out because of their filters"}
+              let-in: {type: boolean, description: "True if the request removed nothing, and instead admitted endpoints that had been excluded because of their filters"}
               effects: {$ref: "#/components/schemas/Effects"}
               takes-away: {$ref: "#/components/schemas/TakesAway"}
               needs-confirmation: {$ref: "#/components/schemas/NeedsConfirmation"}

@@ -72,7 +72,8 @@ final class HandoverConnection implements AutoCloseable {
             while (bytes.hasRemaining()) {
                 if (channel.write(bytes) == 0) {
                     if (System.nanoTime() - deadline >= 0) {
-                        throw new HandoverException(Kind.SILENT, "it does not read");
+                        throw new HandoverException(
+                                Kind.SILENT, "the other process is not reading from the connection");
                     }
                     Thread.onSpinWait();
                 }
@@ -87,7 +88,7 @@ final class HandoverConnection implements AutoCloseable {
         try {
             send(message(ABORT).put(REASON, reason));
         } catch (HandoverException e) {
-            log.debug("the other process does not learn that this one gives up: {}", e.getMessage());
+            log.debug("cannot notify the other process that the handover was cancelled: {}", e.getMessage());
         }
     }
 
@@ -105,10 +106,10 @@ final class HandoverConnection implements AutoCloseable {
         JsonNode message = parse(line(limit));
         String found = message.path(TYPE).asText();
         if (found.equals(ABORT)) {
-            throw new HandoverException(Kind.REFUSED, message.path(REASON).asText("it gives no reason"));
+            throw new HandoverException(Kind.REFUSED, message.path(REASON).asText("no reason given"));
         }
         if (!found.equals(type) && !found.equals(optional)) {
-            throw new HandoverException(Kind.SILENT, "it said \"" + found + "\" instead of \"" + type + "\"");
+            throw new HandoverException(Kind.SILENT, "it sent \"" + found + "\" instead of \"" + type + "\"");
         }
         return message;
     }
@@ -160,14 +161,14 @@ final class HandoverConnection implements AutoCloseable {
             while (count == 0) {
                 long left = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
                 if (left <= 0) {
-                    throw new HandoverException(Kind.SILENT, "it has not answered for " + limit.toSeconds() + " s");
+                    throw new HandoverException(Kind.SILENT, "it has not responded for " + limit.toSeconds() + " s");
                 }
                 selector.select(left);
                 selector.selectedKeys().clear();
                 count = channel.read(received);
             }
             if (count < 0) {
-                throw new HandoverException(Kind.GONE, "it has ended");
+                throw new HandoverException(Kind.GONE, "it has exited");
             }
         } catch (IOException e) {
             throw gone(e);
@@ -177,7 +178,7 @@ final class HandoverConnection implements AutoCloseable {
     }
 
     private static HandoverException gone(IOException cause) {
-        return new HandoverException(Kind.GONE, "it has ended: " + IoErrorText.text(cause));
+        return new HandoverException(Kind.GONE, "it has exited: " + IoErrorText.text(cause));
     }
 
     @Override
@@ -186,7 +187,7 @@ final class HandoverConnection implements AutoCloseable {
             selector.close();
             channel.close();
         } catch (IOException e) {
-            log.debug("a connection was not closed: {}", IoErrorText.text(e));
+            log.debug("cannot close a connection: {}", IoErrorText.text(e));
         }
     }
 }

@@ -119,7 +119,7 @@ public final class HandoverServer implements AutoCloseable {
                 Files.deleteIfExists(socket);
                 open.close();
             } catch (IOException e) {
-                log.debug("{} was not closed: {}", socket, IoErrorText.text(e));
+                log.debug("cannot close {}: {}", socket, IoErrorText.text(e));
             }
         }
         directory.close();
@@ -131,7 +131,7 @@ public final class HandoverServer implements AutoCloseable {
                 SocketChannel accepted = from.accept();
                 var unused = Worker.runOnce("handover-to", () -> serve(accepted));
             } catch (IOException e) {
-                log.debug("no process is accepted: {}", IoErrorText.text(e));
+                log.debug("cannot accept a handover connection: {}", IoErrorText.text(e));
                 // There may be no free file descriptor for a while.
                 LockSupport.parkNanos(ACCEPT_PAUSE_NANOS);
             }
@@ -141,8 +141,8 @@ public final class HandoverServer implements AutoCloseable {
     private void serve(SocketChannel accepted) {
         try (HandoverConnection connection = new HandoverConnection(accepted)) {
             if (!connection.isSameUser(socket)) {
-                log.warn("a process of another user wants to replace this one and is refused");
-                connection.abort("it belongs to another user; use the same one");
+                log.warn("refused a replacement request from a process that belongs to another user");
+                connection.abort("it belongs to another user; run the new process as that user");
                 return;
             }
             JsonNode hello = connection.receive(HandoverConnection.HELLO, ANSWER);
@@ -157,12 +157,12 @@ public final class HandoverServer implements AutoCloseable {
                 busy.set(false);
             }
             if (resumed) {
-                log.info("this process serves as before, and can be replaced again");
+                log.info("this process continues to serve, and can be replaced again");
             }
         } catch (HandoverException e) {
-            log.info("the new process does not replace this one: {}", e.getMessage());
+            log.info("the new process did not replace this one: {}", e.getMessage());
         } catch (IOException e) {
-            log.warn("a process that wants to replace this one cannot be served: {}", IoErrorText.text(e));
+            log.warn("cannot handle a replacement request: {}", IoErrorText.text(e));
         }
     }
 
@@ -190,7 +190,7 @@ public final class HandoverServer implements AutoCloseable {
             connection.receive(HandoverConnection.RELEASE, ANSWER);
             wanted = true;
         } catch (IOException e) {
-            connection.abort("the sockets cannot be passed on: " + IoErrorText.text(e));
+            connection.abort("the sockets cannot be handed over: " + IoErrorText.text(e));
         } finally {
             if (!wanted) {
                 process.keep();
@@ -232,7 +232,7 @@ public final class HandoverServer implements AutoCloseable {
                 DescriptorSocket.send(receiver(name), datagrams.descriptors(), DescriptorSocket.PASSING);
             }
         } catch (IOException e) {
-            log.warn("UDP flows cannot be passed on, and begin anew: {}", IoErrorText.text(e));
+            log.warn("UDP flows cannot be handed over and will be restarted: {}", IoErrorText.text(e));
         }
     }
 
@@ -263,8 +263,8 @@ public final class HandoverServer implements AutoCloseable {
             return true;
         } catch (HandoverException | IOException | RuntimeException | OutOfMemoryError e) {
             // All of them, because this process must not stay without its ports.
-            log.warn("process {} has not taken over, so this one goes on: {}", successor, e.getMessage());
-            connection.abort("the running process goes on");
+            log.warn("process {} did not take over, so this process continues to serve: {}", successor, e.getMessage());
+            connection.abort("the running process continues to serve");
             if (e instanceof HandoverException known && known.kind() == Kind.SILENT) {
                 // It may hang, and hold the ports that this process needs.
                 ProcessHandle.of(successor)

@@ -79,7 +79,7 @@ public final class RunningProcess implements AutoCloseable {
                 SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket));
                 return greet(directory, new HandoverConnection(channel), version);
             } catch (IOException e) {
-                log.debug("nobody listens at {}: {}", socket, IoErrorText.text(e));
+                log.debug("nothing listens at {}: {}", socket, IoErrorText.text(e));
                 if (isFree(state.below(lock).forThisProcessAlone())) {
                     return Optional.empty();
                 }
@@ -87,7 +87,7 @@ public final class RunningProcess implements AutoCloseable {
                     throw new HandoverException(
                             Kind.REFUSED,
                             "a process uses " + state.path() + " but does not listen at " + socket
-                                    + ": it is of an older version or of another user; restart it instead");
+                                    + ": it runs an older version or belongs to another user; restart it instead");
                 }
             }
             LockSupport.parkNanos(SEARCH_PAUSE_NANOS);
@@ -157,7 +157,7 @@ public final class RunningProcess implements AutoCloseable {
     public boolean hasEnded() {
         if (!ended && !connection.isOpen()) {
             ended = true;
-            log.warn("the running process has ended before it was replaced");
+            log.warn("the running process exited before it was replaced");
         }
         return ended;
     }
@@ -180,7 +180,7 @@ public final class RunningProcess implements AutoCloseable {
                 return;
             }
             if (now - start >= limit.toNanos()) {
-                log.warn("the wait is over after {} s; requests that are still held may fail", limit.toSeconds());
+                log.warn("stopped waiting after {} s; requests that are still held may fail", limit.toSeconds());
                 return;
             }
             if (!held.isEmpty()) {
@@ -237,7 +237,7 @@ public final class RunningProcess implements AutoCloseable {
                 throw e;
             }
             ended = true;
-            log.warn("the running process has ended before it was replaced");
+            log.warn("the running process exited before it was replaced");
         } catch (IOException e) {
             abort(IoErrorText.text(e));
             throw new HandoverException(Kind.SILENT, IoErrorText.text(e));
@@ -268,14 +268,14 @@ public final class RunningProcess implements AutoCloseable {
             if (!sent) {
                 throw new HandoverException(Kind.SILENT, IoErrorText.text(e));
             }
-            log.warn("UDP flows have not arrived, and begin anew: {}", IoErrorText.text(e));
+            log.warn("UDP flows were not handed over and will be restarted: {}", IoErrorText.text(e));
         } catch (HandoverException e) {
             if (e.kind() == Kind.REFUSED) {
                 throw e;
             }
             // It has died, or hangs. This process has all that it needs.
             silent = e.kind() == Kind.SILENT;
-            log.warn("the replaced process does not say goodbye: {}", e.getMessage());
+            log.warn("the replaced process did not confirm the end of the handover: {}", e.getMessage());
         }
         return DatagramHandover.NONE;
     }

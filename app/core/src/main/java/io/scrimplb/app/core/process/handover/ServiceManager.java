@@ -47,7 +47,7 @@ public final class ServiceManager {
                 Files.writeString(Path.of(file), pid + "\n");
             }
         } catch (IOException e) {
-            log.warn("systemd at {} cannot be told that this process is ready: {}", address, IoErrorText.text(e));
+            log.warn("cannot notify systemd at {} that this process is ready: {}", address, IoErrorText.text(e));
         }
     }
 

@@ -69,7 +69,7 @@ public final class ClassDataArchive {
         Files.createDirectories(directory);
         PosixFileAttributeView rights = Files.getFileAttributeView(directory, PosixFileAttributeView.class);
         if (rights != null && rights.readAttributes().permissions().contains(PosixFilePermission.OTHERS_WRITE)) {
-            throw new IOException("every user may write to this directory, and so give the program other code");
+            throw new IOException("this directory is world-writable, so any user could inject code into the program");
         }
         if (Files.isRegularFile(file)) {
             return;

@@ -52,7 +52,7 @@ public final class CompilerPriority {
             }
         } catch (IOException | RuntimeException e) {
             // There is no such command, or the system does not allow it.
-            log.debug("the compiler keeps its priority: {}", e.getMessage());
+            log.debug("cannot change the priority of the JIT compiler: {}", e.getMessage());
         }
     }
 

@@ -60,7 +60,7 @@ public final class MemorySaver {
                 TimeUnit.SECONDS.sleep(TRIM_SECONDS);
             }
         } catch (ReflectiveOperationException | IOException | RuntimeException e) {
-            log.debug("this JVM cannot save memory", e);
+            log.debug("this JVM does not support releasing unused memory", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -86,7 +86,7 @@ public final class Program {
         throw new IOException("'" + call + "' "
                 + (ended
                         ? "exited with status " + process.exitValue()
-                        : "did not end within " + limit.toSeconds() + " s")
+                        : "did not finish within " + limit.toSeconds() + " s")
                 + (output.isEmpty()
                         ? ""
                         : ": " + output.substring(0, Math.min(output.length(), MAX_QUOTED_CHARACTERS))));

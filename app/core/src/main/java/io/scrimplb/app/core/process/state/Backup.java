@@ -125,8 +125,8 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
                     throw new FileSystemException(
                             part.toString(),
                             null,
-                            "is a link of " + maker.getName()
-                                    + " to the files of another user; remove it, or make it as root");
+                            "is a symbolic link owned by " + maker.getName()
+                                    + " that points to another user's files; remove it, or recreate it as root");
                 }
             }
         }
@@ -147,7 +147,8 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
             }
             before = now;
         }
-        throw new FileSystemException(root.toString(), null, "its files change all the time; try again later");
+        throw new FileSystemException(
+                root.toString(), null, "its files kept changing during the backup; try again later");
     }
 
     private static void collect(Path root, Path path, Path archive, List<Item> into, Set<Path> leftOut, Opener opener)
@@ -202,7 +203,7 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
         byte[] bytes = in.readNBytes(room + 1);
         if (bytes.length > room) {
             throw new FileSystemException(
-                    place.toString(), null, "has more than " + (MAX_BYTES >> 20) + " MB; move other files out of it");
+                    place.toString(), null, "is larger than " + (MAX_BYTES >> 20) + " MB; move other files out of it");
         }
         return ByteBuffer.wrap(bytes);
     }
@@ -262,7 +263,8 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
             JsonNode index = new JsonTrees()
                     .readTree(content(zip, INDEX, List.of(), archive).array());
             if (index.path("format").asInt() != FORMAT) {
-                throw new FileSystemException(archive.toString(), null, "is from a newer version; install that one");
+                throw new FileSystemException(
+                        archive.toString(), null, "was created by a newer version; install that version");
             }
             List<Place> places = new ArrayList<>();
             for (JsonNode place : index.path("places")) {
@@ -274,7 +276,8 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
                 | JsonProcessingException
                 | IllegalArgumentException
                 | DateTimeParseException e) {
-            throw new FileSystemException(archive.toString(), null, "is damaged, or is not from 'scrimp backup'");
+            throw new FileSystemException(
+                    archive.toString(), null, "is damaged, or was not created by 'scrimp backup'");
         }
     }
 
@@ -284,7 +287,7 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
         for (JsonNode item : place.path("items")) {
             String name = item.path("name").asText();
             if (name.isEmpty() != items.isEmpty() || !name.matches("(?s)(?!/)(?!(.*/)?\\.\\.(/|$)).*")) {
-                throw new ZipException("a name leads out of its place");
+                throw new ZipException("an entry's path points outside its directory");
             }
             items.add(new Item(
                     name,

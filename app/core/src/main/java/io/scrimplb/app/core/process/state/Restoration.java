@@ -195,7 +195,7 @@ public final class Restoration {
             view.setOwner(names.lookupPrincipalByName(owner));
         } catch (IOException notRoot) {
             LoggerFactory.getLogger(Restoration.class)
-                    .debug("{} does not go to {}: {}", path, owner, IoErrorText.text(notRoot));
+                    .debug("cannot change the owner of {} to {}: {}", path, owner, IoErrorText.text(notRoot));
         }
     }
 

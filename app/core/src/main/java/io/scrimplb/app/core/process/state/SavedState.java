@@ -111,7 +111,7 @@ public final class SavedState {
      */
     public synchronized CompletableFuture<Optional<String>> save(Duration delay, Supplier<String> text) {
         if (closed) {
-            lastResult = CompletableFuture.completedFuture(Optional.of("this process is about to stop"));
+            lastResult = CompletableFuture.completedFuture(Optional.of("this process is shutting down"));
             return lastResult;
         }
         latest = text;

@@ -68,7 +68,8 @@ public final class SavedStates implements AutoCloseable {
             directory.hold();
         } catch (IOException e) {
             log.info(
-                    "nothing can be kept in {}: {}; after a restart, leases and roll-outs are forgotten, and clients wait until the backends have answered",
+                    "cannot save state in {}: {}; after a restart, leases and roll-outs will be lost, and"
+                            + " clients will have to wait until the backends respond",
                     directory.path(),
                     IoErrorText.text(e));
             files.forEach(SavedState::unavailable);
@@ -82,7 +83,7 @@ public final class SavedStates implements AutoCloseable {
      */
     public void hold() throws IOException {
         if (closed.get()) {
-            throw new IOException("this process is about to stop");
+            throw new IOException("this process is shutting down");
         }
         directory.hold();
     }

@@ -162,7 +162,7 @@ public final class StateDirectory {
         try (FileChannel names = FileChannel.open(directory, StandardOpenOption.READ)) {
             names.force(true);
         } catch (IOException e) {
-            LOG.debug("the names in {} cannot be synced: {}", directory, IoErrorText.text(e));
+            LOG.debug("cannot sync the directory {}: {}", directory, IoErrorText.text(e));
         }
     }
 
@@ -261,7 +261,9 @@ public final class StateDirectory {
             if (!lock(opened)) {
                 opened.close();
                 throw new FileSystemException(
-                        file.toString(), null, "another process uses this directory; give each its own");
+                        file.toString(),
+                        null,
+                        "another process uses this directory; give each process its own state directory");
             }
             held = opened;
         }
@@ -287,7 +289,7 @@ public final class StateDirectory {
                     held.close();
                 }
             } catch (IOException e) {
-                LOG.debug("{} was not closed: {}", file, IoErrorText.text(e));
+                LOG.debug("cannot close {}: {}", file, IoErrorText.text(e));
             }
             held = null;
         }

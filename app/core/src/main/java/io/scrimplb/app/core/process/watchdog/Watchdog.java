@@ -70,7 +70,7 @@ public final class Watchdog implements AutoCloseable {
     }
 
     private static byte[] line(String what, String advice) {
-        return ("scrimp: " + what + "; ending with exit code 1 to be started again. " + advice + "\n")
+        return ("scrimp: " + what + "; exiting with code 1 so that the process can be restarted. " + advice + "\n")
                 .getBytes(StandardCharsets.UTF_8);
     }
 
@@ -133,8 +133,8 @@ public final class Watchdog implements AutoCloseable {
                 String calls =
                         Arrays.stream(stack).map(call -> "\n\tat " + call).collect(Collectors.joining());
                 end(line(
-                        thread.name() + " has not answered for " + STUCK_CHECKS + " s",
-                        "Please report this with the stack below" + calls));
+                        thread.name() + " has not responded for " + STUCK_CHECKS + " s",
+                        "Please report this with the stack trace below" + calls));
             }
         }
     }
@@ -156,7 +156,7 @@ public final class Watchdog implements AutoCloseable {
         if (cause instanceof OutOfMemoryError) {
             end(outOfMemory);
         } else {
-            log.error("thread {} has ended, please report this", thread.getName(), cause);
+            log.error("thread {} terminated unexpectedly, please report this", thread.getName(), cause);
         }
     }
 

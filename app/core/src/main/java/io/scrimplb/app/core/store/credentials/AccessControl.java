@@ -208,7 +208,8 @@ public final class AccessControl implements Feature, ApiTokens {
     public CompletableFuture<Optional<Replication>> register(ApiTokens.Signed signed) {
         ApiToken token = signed.token();
         if (token.isOfSession()) {
-            throw new IllegalArgumentException("that is the token of a session, which is listed while it lasts");
+            throw new IllegalArgumentException(
+                    "this is a session token, which is already listed for as long as the session lasts");
         }
         return register(
                 signed.credential(),
@@ -224,7 +225,7 @@ public final class AccessControl implements Feature, ApiTokens {
         return CredentialDirectory.isOf(identity.secret().stream().toList(), token.authority())
                 ? record(line(token.id(), kind, name, role, claims, expires))
                 : CompletableFuture.failedFuture(
-                        new RefusedException("the token is not signed with the present secret of this cluster"));
+                        new RefusedException("the token is not signed with the current secret of this cluster"));
     }
 
     @Override
@@ -257,9 +258,9 @@ public final class AccessControl implements Feature, ApiTokens {
 
     private CompletableFuture<Replication> write(IssuedCredential line) {
         if (table.isFull()) {
-            throw new RefusedException(
-                    "the list has " + CredentialTable.MAX_ENTRIES
-                            + " invitations, tokens and machines; wait until some have expired, and use one token for many machines");
+            throw new RefusedException("the cluster has reached its limit of " + CredentialTable.MAX_ENTRIES
+                    + " invitations, tokens and machines; wait until some have expired, and use one token"
+                    + " for many machines");
         }
         return store.write(Change.of(line));
     }
@@ -290,7 +291,8 @@ public final class AccessControl implements Feature, ApiTokens {
                     members.stream().filter(one -> one.credential().equals(id)).toList();
             if (id.equals(identity.machineId())) {
                 throw new RefusedException(
-                        name + " is this load balancer, or a backend beside it; revoke it at another load balancer");
+                        name + " is this load balancer, or a backend on the same machine; revoke it from another"
+                                + " load balancer");
             }
             Set<InetAddress> hosts = users.stream()
                     .flatMap(one -> one.present().stream())

@@ -136,7 +136,7 @@ public final class ConsoleSessions {
                                         .count()
                                 >= MAX_LINES_OF_USER)) {
             throw new RefusedException("there have been too many logins; wait until some sessions have expired, or use "
-                    + (link ? "a token of 'scrimp token create'" : "the link of 'scrimp console'"));
+                    + (link ? "a token from 'scrimp token create'" : "the link from 'scrimp console'"));
         }
         String authority = access.secret().fingerprint();
         return store.write(Change.of(new IssuedCredential(

@@ -199,11 +199,10 @@ public final class CredentialDirectory {
         Map<String, String> found = Stream.of(byId, byName, byChosenName)
                 .filter(tier -> !tier.isEmpty())
                 .findFirst()
-                .orElseThrow(
-                        () -> new RefusedException("no machine, invitation or token is called " + QuotedText.quote(name)
-                                + "; 'scrimp members' and 'scrimp token list' show those that are not revoked"));
+                .orElseThrow(() -> new RefusedException("no machine, invitation or token is named "
+                        + QuotedText.quote(name) + "; 'scrimp members' and 'scrimp token list' show the active ones"));
         if (found.size() > 1) {
-            throw new RefusedException(found.size() + " are called " + name + "; revoke one by its id: "
+            throw new RefusedException(found.size() + " are named " + name + "; revoke one by its id: "
                     + found.entrySet().stream()
                             .map(one -> one.getKey().substring(0, SHORT_ID) + " (" + one.getValue() + ")")
                             .collect(Collectors.joining(", ")));
@@ -215,8 +214,9 @@ public final class CredentialDirectory {
                         .anyMatch(one ->
                                 one.credential().equals(id) && one.present().isPresent() && !one.isCalled(name))) {
             throw new RefusedException(
-                    name + " has joined with a token that other members use too, and could join with it again;"
-                            + " 'scrimp revoke " + id.substring(0, SHORT_ID) + "' revokes the token and all of them");
+                    name + " joined with a token that other members also use, and could rejoin with it; run"
+                            + " 'scrimp revoke " + id.substring(0, SHORT_ID)
+                            + "' to revoke the token and all members that use it");
         }
         return id;
     }

@@ -34,7 +34,7 @@ public final class CredentialStore implements Feature {
 
     public CredentialStore(Peers peers, Roster roster, SavedStates files, Worker worker, InstantSource clock) {
         this.table = new CredentialTable(
-                files.file("credentials.json", "after a restart, invitations and revocations are forgotten"), clock);
+                files.file("credentials.json", "after a restart, invitations and revocations will be lost"), clock);
         this.replicated = new ReplicatedTable<>(CredentialTable.DEFINITION, table.storage(), peers, roster, worker);
         this.worker = worker;
         this.clock = clock;

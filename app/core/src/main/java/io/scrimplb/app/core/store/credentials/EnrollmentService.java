@@ -66,8 +66,8 @@ final class EnrollmentService {
         IssuedCredential shown = table.find(id)
                 .or(() -> applicant.token().map(token -> unlisted(id, token, request)))
                 .filter(one -> one.counts(secrets.get(), store.now()))
-                .orElseThrow(() -> new RefusedException(
-                        "the load balancer does not know this invitation, token or machine, or not any more; "
+                .orElseThrow(() ->
+                        new RefusedException("the load balancer has no record of this invitation, token or machine; "
                                 + invite(IssuedCredential.label(request.role()))));
         if (table.isRevoked(shown.credential())) {
             throw new RefusedException(noun(shown) + " was revoked; " + invite(shown.role()));
@@ -81,7 +81,7 @@ final class EnrollmentService {
             case TOKEN_MACHINE -> renew(shown);
             case MACHINE, PROCESS -> shown;
             case API_TOKEN, TICKET, SESSION, ENDED_SESSION ->
-                throw new RefusedException("a token for the admin API lets no machine in");
+                throw new RefusedException("an admin API token cannot be used to join the cluster");
         };
         if (table.find(machine.id()).isEmpty()) {
             checkRoom(machine);
@@ -94,8 +94,8 @@ final class EnrollmentService {
         }
         return store.write(new Change(List.of(shown, machine), Set.of()))
                 .thenApply(stored -> stored.on().isEmpty()
-                        ? new RefusedException(
-                                        "the load balancer cannot save its list of machines; 'scrimp status' there says why")
+                        ? new RefusedException("the load balancer cannot save its list of machines; run 'scrimp"
+                                        + " status' there for the reason")
                                 .toAnswer()
                         : answer);
     }
@@ -118,7 +118,7 @@ final class EnrollmentService {
 
     private IssuedCredential enroll(IssuedCredential parent, Enrollment request) throws RefusedException {
         if (!MachineKey.isProof(request.proof(), request.publicKey(), parent.id())) {
-            throw new RefusedException("the request does not prove the key that it names");
+            throw new RefusedException("the request does not prove possession of its key");
         }
         String id = MachineKey.idOf(request.publicKey());
         IssuedCredential known = table.find(id).orElse(null);
@@ -129,12 +129,12 @@ final class EnrollmentService {
         boolean once = parent.kind() == Kind.INVITATION;
         List<IssuedCredential> before = table.machinesOf(parent.id());
         if (once && !before.isEmpty()) {
-            throw new RefusedException("the invitation was used by "
-                    + before.get(0).name() + " at " + time(before.get(0).created()) + ", and is good for one machine; "
-                    + invite(parent.role()));
+            throw new RefusedException("the invitation was already used by "
+                    + before.get(0).name() + " at " + time(before.get(0).created())
+                    + ", and is valid for only one machine; " + invite(parent.role()));
         }
         if (known != null || id.equals(parent.id()) || table.isRevoked(id)) {
-            throw new RefusedException("the key of this machine is in use; start it again");
+            throw new RefusedException("this machine's key is already in use; restart the process");
         }
         return new IssuedCredential(
                 id,
@@ -158,7 +158,7 @@ final class EnrollmentService {
         if (shown.isExpired(store.now())) {
             throw new RefusedException(noun(shown) + " expired at "
                     + time(shown.expires().orElseThrow()) + ", and the clock of the load balancer shows "
-                    + time(store.now()) + "; set that clock if it is wrong, else " + invite(shown.role()));
+                    + time(store.now()) + "; correct that clock if it is wrong, otherwise " + invite(shown.role()));
         }
         return shown;
     }
@@ -172,8 +172,8 @@ final class EnrollmentService {
                                         .count()
                                 >= MAX_TOKEN_MACHINES)) {
             throw new RefusedException(
-                    "too many machines have used join tokens lately, so this one can restart only while its token is"
-                            + " valid; a new token has room for " + MAX_MACHINES_OF_TOKEN);
+                    "too many machines have recently joined with tokens, so this machine can restart only"
+                            + " while its token is valid; a new token has room for " + MAX_MACHINES_OF_TOKEN);
         }
     }
 

@@ -280,7 +280,7 @@ final class ChangeCoordinator {
     private static StoreException unlessInDoubt(Request request, StoreException refusal) {
         return !request.inDoubt.isEmpty()
                 ? StoreException.unknown(
-                        request.edit.key(), "another load balancer has got the change and not answered")
+                        request.edit.key(), "another load balancer received the change but did not respond")
                 : refusal;
     }
 

@@ -83,7 +83,7 @@ final class DocumentTable {
             LOG.error(
                     "the file of {} is damaged; {}, unless another load balancer has the rest; the damaged file is {}",
                     key,
-                    read.history().isEmpty() ? "nothing of it can be used" : "its newest revision that is left counts",
+                    read.history().isEmpty() ? "none of it can be recovered" : "its newest intact revision is used",
                     setAside(file));
             read.history().ifPresent(this::write);
         }
@@ -131,7 +131,7 @@ final class DocumentTable {
                     .filter(head -> !known.equals(Optional.of(head)))
                     .orElseThrow(() -> new StoreException(
                             StoreException.Kind.CHANGED,
-                            edit.key() + " has no conflict " + decided + "; somebody may have decided it")));
+                            edit.key() + " has no conflict " + decided + "; it may already have been resolved")));
         }
         List<String> named = edit.patched().isEmpty() && edit.decides().isEmpty() ? List.of("") : edit.patched();
         var provenance = new Provenance(Provenance.Kind.EDIT, DocumentMerge.unchanged(named, before, content));
@@ -162,7 +162,7 @@ final class DocumentTable {
             throw before.map(history -> StoreException.changed(history.current()))
                     .orElseGet(() -> new StoreException(
                             StoreException.Kind.CHANGED,
-                            "this load balancer does not know " + revision.key() + " yet"));
+                            "this load balancer has not received " + revision.key() + " yet"));
         }
         refresh();
         checkLimits(revision);
@@ -173,7 +173,8 @@ final class DocumentTable {
         } catch (IOException e) {
             throw new StoreException(
                     StoreException.Kind.DISK,
-                    "the change is not saved, because " + files.place() + " cannot be written: " + IoErrorText.text(e));
+                    "the change was not saved, because " + files.place() + " cannot be written: "
+                            + IoErrorText.text(e));
         }
         unwritten.remove(revision.key());
         histories.put(revision.key(), after);
@@ -225,7 +226,7 @@ final class DocumentTable {
             if (documents >= MAX_DOCUMENTS) {
                 throw new StoreException(
                         StoreException.Kind.LIMIT,
-                        "there are " + documents + " documents, and no more are allowed; delete some first");
+                        "the limit of " + documents + " documents has been reached; delete some first");
             }
         }
     }
@@ -238,8 +239,7 @@ final class DocumentTable {
             LOG.error("{} cannot be checked; please report this", revision.key(), e);
             throw new StoreException(
                     StoreException.Kind.INVALID,
-                    revision.key() + " cannot be checked, because the load balancer has a fault; please report this: "
-                            + e);
+                    revision.key() + " cannot be checked, because of an internal error; please report this: " + e);
         }
         if (!problems.isEmpty()) {
             List<String> lines = new ArrayList<>(problems.subList(0, Math.min(MAX_PROBLEMS, problems.size())));

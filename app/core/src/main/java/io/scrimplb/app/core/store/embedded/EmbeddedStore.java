@@ -145,7 +145,8 @@ public final class EmbeddedStore implements ConfigStore {
             document.conflicts().stream()
                     .filter(conflict -> !known.contains(conflict.id()))
                     .forEach(conflict -> LOG.warn(
-                            "conflict: the change of {} by {} at {} has lost against a later one of the same key, until somebody decides",
+                            "conflict: the change to {} by {} at {} is overridden by a later change to the"
+                                    + " same key until the conflict is resolved",
                             key,
                             conflict.author(),
                             conflict.time()));
@@ -172,7 +173,7 @@ public final class EmbeddedStore implements ConfigStore {
             }
             throw new IllegalStateException("a change could not be saved", e.getCause());
         } catch (TimeoutException e) {
-            throw StoreException.unknown(edit.key(), "the disk does not answer");
+            throw StoreException.unknown(edit.key(), "the disk does not respond");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw StoreException.unknown(edit.key(), "the load balancer is stopping");

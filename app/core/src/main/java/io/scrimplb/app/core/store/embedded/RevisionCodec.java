@@ -174,7 +174,7 @@ final class RevisionCodec {
             Revision revision = new Revision(
                     id, DocumentKey.parse(document), number, parents, content, author, time, comment, provenance);
             if (!revision.intact()) {
-                throw new IllegalArgumentException("the id does not belong to the other values");
+                throw new IllegalArgumentException("the revision id does not match its content");
             }
             return revision;
         }

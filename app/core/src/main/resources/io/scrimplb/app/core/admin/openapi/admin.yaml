@@ -3,11 +3,11 @@ info:
   title: Admin API of Scrimp LB
   version: "1"
   description: >-
-    Names are in kebab case, times in RFC 3339, and measured durations in seconds. A field is left out if there is
-    nothing to say. Later versions may add fields and values. An error is plain text that says what to do, usually one line.
-    400 and 422 mean an invalid request, 401 a missing or wrong token, 403 a role that does not suffice, 409 that a
-    confirmation is needed or something is in the way, 412 that somebody else has changed the document, 413 a body of more
-    than 256 KiB, 429 too many wrong tokens, and 503 that you should ask again.
+    Names are in kebab case, times in RFC 3339, and measured durations in seconds. Fields without a value are omitted.
+    Later versions may add fields and values. An error is plain text that says what to do, usually one line. 400 and
+    422 mean an invalid request, 401 a missing or wrong token, 403 an insufficient role, 409 a conflict or a missing
+    confirmation, 412 that somebody else has changed the document, 413 a body of more than 256 KiB, 429 too many wrong
+    tokens, and 503 that you should retry.
 servers:
   - url: /
 security:
@@ -15,7 +15,7 @@ security:
 paths:
   /:
     get:
-      summary: "On a load balancer: the console, a page for people that uses this API. On a backend: links"
+      summary: "The web console on a load balancer, or a page of links on a backend"
       responses:
         "200":
           description: HTML
@@ -36,16 +36,16 @@ paths:
         "404": {$ref: "#/components/responses/Text"}
   /healthz:
     get:
-      summary: Whether the process works
+      summary: Whether the process is alive
       responses:
         "200": {$ref: "#/components/responses/Text"}
   /readyz:
     get:
-      summary: Whether clients can be sent here
+      summary: Whether the process is ready for clients
       responses:
         "200": {$ref: "#/components/responses/Text"}
         "503":
-          description: No, with one reason a line
+          description: Not ready. The body lists one reason per line
           content:
             text/plain: {schema: {type: string}}
   /metrics:
@@ -65,7 +65,7 @@ paths:
     get:
       summary: The state of this process, as 'scrimp status' shows it
       description: >-
-        The other calls of a load balancer merge what all load balancers know.
+        Unlike this call, the other calls on a load balancer merge the data of all load balancers.
       responses:
         "200":
           description: The status
@@ -74,7 +74,7 @@ paths:
   /api/v1/drain:
     get:
       x-role: viewer
-      summary: Which applications of this backend drain, and what is in flight to them
+      summary: The draining applications of this backend, and their requests in flight
       responses:
         "200": {$ref: "#/components/responses/Drain"}
         default: {$ref: "#/components/responses/Error"}
@@ -112,12 +112,12 @@ components:
     Confirm:
       name: confirm
       in: query
-      description: Make the change although it needs a confirmation. Without this, such a change gets 409
+      description: Confirm a change that requires confirmation. Without this parameter, such a change fails with 409
       schema: {type: boolean}
     DrainedApplication:
       name: app
       in: query
-      description: Only this application. All without it
+      description: Only this application. By default, all applications
       schema: {type: string}
   responses:
     Text:
@@ -125,11 +125,11 @@ components:
       content:
         text/plain: {schema: {type: string}}
     Error:
-      description: Why not, and what to do
+      description: The reason for the error, and what to do
       content:
         text/plain: {schema: {type: string}}
     Drain:
-      description: How far the drain is
+      description: Progress of the drain
       content:
         application/json:
           schema:
@@ -143,17 +143,17 @@ components:
                 additionalProperties: {type: integer}
               streams:
                 type: object
-                description: Those of them that last, such as WebSockets
+                description: The long-lived connections among them, such as WebSockets
                 additionalProperties: {type: integer}
               load-balancers: {$ref: "#/components/schemas/Names"}
               unanswered: {$ref: "#/components/schemas/Names"}
               unreachable: {$ref: "#/components/schemas/Names"}
   schemas:
-    Effects: {type: array, items: {type: string}, description: "What a change does, in lines for people"}
-    TakesAway: {type: array, items: {type: string}, description: The effects that take something from clients or expose something}
+    Effects: {type: array, items: {type: string}, description: Human-readable description of the change's effects}
+    TakesAway: {type: array, items: {type: string}, description: "The effects that make something unavailable to clients, or that remove protection"}
     NeedsConfirmation:
       type: boolean
-      description: Whether it takes a live route from another application, or hands a protected one to an application without that protection
+      description: Whether the change takes a live route from another application, or hands a protected route to an application without that protection
     Names:
       type: array
       items: {type: string}
@@ -167,7 +167,7 @@ components:
         version: {type: string}
         role: {enum: [lb, backend]}
         uptime-seconds: {type: number}
-        revision: {type: integer, description: Of the routing table; 0 on a backend}
+        revision: {type: integer, description: Revision of the routing table; 0 on a backend}
         secured: {type: boolean, description: Whether members authenticate}
         members:
           type: array
@@ -196,7 +196,7 @@ components:
               hosts: {$ref: "#/components/schemas/Names"}
               not-before: {$ref: "#/components/schemas/Time"}
               not-after: {$ref: "#/components/schemas/Time"}
-              problem: {type: string, description: "What to fix. The certificate in use stays meanwhile"}
+              problem: {type: string, description: What to fix. The current certificate stays in use in the meantime}
         problems:
           type: array
           items: {$ref: "#/components/schemas/StatusProblem"}
@@ -236,10 +236,10 @@ components:
       properties:
         id: {type: string, description: "Identifies this run of the process"}
         name: {type: string, description: "Changes with each restart"}
-        host: {type: string, description: "Its machine, as documents of the shared configuration call it"}
+        host: {type: string, description: "Name of the member's machine, as used in the shared configuration"}
         role: {enum: [load-balancer, backend]}
         address: {type: string}
-        state: {type: string, description: "`present` or `suspected`. A backend is `asked` until it has told its applications, then `confirmed`, and `away` if it has left while its applications still serve"}
+        state: {type: string, description: "`present` or `suspected`. A backend is `asked` until it has announced its applications, then `confirmed`, and `away` if it has left while its applications still serve"}
         self: {type: boolean}
         trust: {enum: [none, secret, token]}
         claims:
@@ -257,7 +257,7 @@ components:
         protocol: {type: [string, "null"]}
         routes: {$ref: "#/components/schemas/Names", description: "Such as `:443 blog.example.com/` or `:5432 tcp`"}
         waiting: {type: integer, description: Requests that wait for an endpoint}
-        forgotten-at: {$ref: "#/components/schemas/Time", description: "When an application without endpoints loses its routes"}
+        forgotten-at: {$ref: "#/components/schemas/Time", description: When the routes of an application without endpoints will be removed}
         endpoints:
           type: array
           items:
@@ -266,12 +266,12 @@ components:
             properties:
               member: {type: string}
               address: {type: string}
-              name: {type: string, description: "What its backend calls it, such as the name of a container. Absent for a plain port"}
+              name: {type: string, description: "The backend's name for the endpoint, such as the name of a container. Absent for a plain port"}
               weight: {type: integer}
               in-flight: {type: integer}
               version: {type: [string, "null"]}
               suspected: {type: boolean}
               conditions:
                 type: object
-                description: "What speaks against it, and since when: `suspected`, `ejected` and the other states of an endpoint"
+                description: "Reasons to avoid the endpoint, each with its start time: `suspected`, `ejected` and the other states of an endpoint"
                 additionalProperties: {$ref: "#/components/schemas/Time"}

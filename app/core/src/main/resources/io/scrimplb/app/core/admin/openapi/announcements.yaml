@@ -18,7 +18,7 @@ paths:
         schema: {type: string}
         example: blog
     get:
-      summary: The announcements of one application, as far as the token may see them
+      summary: The announcements of one application that are visible to the token
       responses:
         "200":
           description: At least one announcement
@@ -27,11 +27,11 @@ paths:
               schema: {$ref: "#/components/schemas/Announcements"}
         default: {$ref: "#/components/responses/Error"}
     put:
-      summary: Announces an application of a server, or renews its lease
+      summary: Announce an application on a server, or renew its lease
       parameters:
         - name: lease
           in: query
-          description: Time until the announcement ends unless it is repeated, 5s to 1h
+          description: Time until the announcement expires unless it is renewed, from 5s to 1h
           schema: {type: string, default: 60s}
         - {$ref: "#/components/parameters/DryRun"}
         - {$ref: "#/components/parameters/Confirm"}
@@ -45,28 +45,28 @@ paths:
               properties:
                 address:
                   type: string
-                  description: "IP address of the application. Default: the one that the request comes from"
+                  description: "IP address of the application. Default: the source address of the request"
                 application-port: {type: integer, description: Required unless a filter responds to all requests}
                 domains: {type: array, items: {type: string}}
             example: {application-port: 8081, domains: [blog.example.com]}
       responses:
         "200":
-          description: Clients reach the application. A dry run has only message and the effects
+          description: Clients can reach the application. A dry run returns only `message` and the effects
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Announcement"}
         "202":
-          description: The announcement holds, but is provisional, or clients do not reach this server; see message
+          description: The announcement was accepted, but it is provisional or clients cannot reach this server; see `message`
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Announcement"}
         default: {$ref: "#/components/responses/Error"}
     delete:
-      summary: Ends what a server announced
+      summary: Withdraw a server's announcement
       parameters:
         - name: address
           in: query
-          description: "IP address of the application. Default: the one that the request comes from"
+          description: "IP address of the application. Default: the source address of the request"
           schema: {type: string}
       responses:
         "200": {$ref: "#/components/responses/Text"}
@@ -84,7 +84,7 @@ components:
       properties:
         name: {type: string}
         endpoint: {type: string, description: "Address and port of the application"}
-        message: {type: string, description: "Where it is served, or why not"}
+        message: {type: string, description: "Where the application is served, or why it is not"}
         served-at: {type: array, items: {type: string}, description: "URLs; * stands for any host name"}
         problems: {type: array, items: {type: string}}
         effects: {$ref: "#/components/schemas/Effects"}
@@ -95,9 +95,9 @@ components:
         left-seconds: {type: integer}
         answered-seconds-ago:
           type: integer
-          description: Time since it last passed a health check. Missing if it never did
-        failure: {type: string, description: "Why the last health check failed. Missing if it passed"}
-        provisional: {type: boolean, description: Whether no majority of the known load balancers has the change on disk}
-        saved-on: {type: array, items: {type: string}, description: The load balancers that have it on disk}
+          description: Time since it last passed a health check. Absent if it never did
+        failure: {type: string, description: "Why the last health check failed. Absent if it passed"}
+        provisional: {type: boolean, description: True if the change is not yet stored on a majority of the known load balancers}
+        saved-on: {type: array, items: {type: string}, description: The load balancers that have stored the change}
         missing: {type: object, additionalProperties: {type: string}, description: "The other load balancers, each with a reason"}
       required: [name, endpoint, message, served-at, problems, announced-by, lease-seconds, left-seconds]

@@ -40,7 +40,7 @@ paths:
       - {$ref: "#/components/parameters/ApplicationVersion"}
       - {$ref: "#/components/parameters/OnlyEffects"}
     post:
-      summary: Give a version all requests
+      summary: Send all requests to a version
       responses:
         "200": {$ref: "#/components/responses/Decided"}
         "202": {$ref: "#/components/responses/Decided"}
@@ -51,7 +51,7 @@ paths:
       - {$ref: "#/components/parameters/ApplicationVersion"}
       - {$ref: "#/components/parameters/OnlyEffects"}
     post:
-      summary: Keep a canary at its share, or let another version wait
+      summary: Keep a canary at its current share, or put another version on hold
       responses:
         "200": {$ref: "#/components/responses/Decided"}
         "202": {$ref: "#/components/responses/Decided"}
@@ -62,7 +62,7 @@ paths:
       - {$ref: "#/components/parameters/ApplicationVersion"}
       - {$ref: "#/components/parameters/OnlyEffects"}
     post:
-      summary: Take the requests away from a version
+      summary: Stop sending requests to a version
       responses:
         "200": {$ref: "#/components/responses/Decided"}
         "202": {$ref: "#/components/responses/Decided"}
@@ -73,7 +73,7 @@ paths:
       - {$ref: "#/components/parameters/ApplicationVersion"}
       - {$ref: "#/components/parameters/OnlyEffects"}
     post:
-      summary: Forget what was decided about a version
+      summary: Clear earlier decisions about a version
       responses:
         "200": {$ref: "#/components/responses/Decided"}
         "202": {$ref: "#/components/responses/Decided"}
@@ -94,11 +94,11 @@ paths:
             application/json: {schema: {$ref: "#/components/schemas/RouteList"}}
   /api/v1/requests:
     get:
-      summary: The last requests that failed or were slow, the newest first
+      summary: Recent failed or slow requests, newest first
       description: >-
         A request failed if the client got a status of 500 or more, an incomplete response, or none. It was slow if it
-        took three times as long as 95 of 100 requests before, and at least 0.1 seconds. Each load balancer keeps 25
-        of each kind for an application.
+        took three times as long as the 95th percentile of earlier requests, and at least 0.1 seconds. Each load
+        balancer keeps 25 of each kind for an application.
       parameters:
         - name: application
           in: query
@@ -106,21 +106,21 @@ paths:
           schema: {type: string}
       responses:
         "200":
-          description: 200 requests at most
+          description: At most 200 requests
           content:
             application/json: {schema: {$ref: "#/components/schemas/RequestList"}}
   /api/v1/log:
     get:
-      summary: The last requests with their clients, the newest first
-      description: Viewers do not get the clients
+      summary: Recent requests with their client addresses, newest first
+      description: Client addresses are hidden from viewers
       parameters:
         - name: filter
           in: query
-          description: A part of the URL, the method, the client, the request id or the label
+          description: Text to search for in the URL, the method, the client, the request id or the label
           schema: {type: string}
         - name: status
           in: query
-          description: Only those with such a status
+          description: Only requests with a status in this class
           schema: {enum: [1xx, 2xx, 3xx, 4xx, 5xx]}
         - name: application
           in: query
@@ -128,7 +128,7 @@ paths:
           schema: {type: string}
         - name: errors
           in: query
-          description: Only those that failed
+          description: Only failed requests
           schema: {type: boolean}
         - name: limit
           in: query
@@ -136,7 +136,7 @@ paths:
           schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
         - name: within
           in: query
-          description: Only those that have ended in the last seconds
+          description: Only requests that finished within this number of seconds
           schema: {type: integer, minimum: 0}
       responses:
         "200":
@@ -146,22 +146,23 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v1/events:
     get:
-      summary: What has changed, the newest last
+      summary: Recent events, oldest first
       description: >-
-        Each load balancer remembers 1,000 events, also over a restart. With `Accept: text/event-stream`, it sends
-        events as they happen, for an hour. It has 32 such streams, 16 for one client; another one ends the oldest.
+        Each load balancer remembers 1,000 events, even across restarts. With `Accept: text/event-stream`, it sends
+        events as they happen, for an hour. It allows 32 such streams, 16 per client; opening another one closes the
+        oldest.
       parameters:
         - name: since
           in: query
-          description: Only later events
+          description: Only events after this time
           schema: {$ref: "#/components/schemas/Time"}
         - name: limit
           in: query
-          description: Only the newest ones. Not for a stream
+          description: Maximum number of recent events to return. Does not apply to streams
           schema: {type: integer, minimum: 1}
         - name: object
           in: query
-          description: Only those about this, such as "application blog". Not for a stream
+          description: Only events about this object, such as `application blog`. Does not apply to streams
           schema: {type: string}
         - name: Last-Event-ID
           in: header
@@ -192,7 +193,7 @@ paths:
             application/json: {schema: {$ref: "#/components/schemas/MemberList"}}
   /api/v1/listeners:
     get:
-      summary: Ports for clients
+      summary: The ports on which clients connect
       responses:
         "200":
           description: The list
@@ -200,11 +201,11 @@ paths:
             application/json: {schema: {$ref: "#/components/schemas/ListenerList"}}
   /api/v1/certificates:
     get:
-      summary: Certificates for clients
+      summary: The certificates presented to clients
       parameters:
         - name: filter
           in: query
-          description: A part of a name
+          description: Text to search for in the names
           schema: {type: string}
         - name: limit
           in: query
@@ -219,10 +220,10 @@ paths:
     parameters:
       - {$ref: "#/components/parameters/Name"}
     post:
-      summary: Order a new automatic certificate now, within the limits of the authority
+      summary: Order a new automatic certificate now, subject to the CA's rate limits
       responses:
         "200":
-          description: When it is ordered
+          description: When the certificate will be ordered
           content:
             application/json:
               schema:
@@ -241,7 +242,7 @@ paths:
             application/json: {schema: {$ref: "#/components/schemas/SeedList"}}
   /api/v1/problems:
     get:
-      summary: What should be fixed
+      summary: Current problems
       description: >-
         The list that status, doctor, console and alerts show: errors first, then the oldest.
       parameters:
@@ -260,17 +261,17 @@ components:
       name: version
       in: query
       required: true
-      description: As the application's list of versions shows it
+      description: The version, as shown in the application's list of versions
       schema: {type: string}
       example: 1.4.2
     OnlyEffects:
       name: dry-run
       in: query
-      description: Only tell the effects
+      description: Report the effects without applying the change
       schema: {type: boolean}
   responses:
     Decided:
-      description: The decision is in force on this load balancer. With 202 it is provisional
+      description: The decision is in effect on this load balancer. Status 202 means that it is provisional
       content:
         application/json:
           schema:
@@ -278,18 +279,18 @@ components:
             required: [message, effects]
             properties:
               message: {type: string}
-              effects: {type: array, items: {type: string}, description: One sentence for each version that does something else now}
-              provisional: {type: boolean, description: Whether no majority of the known load balancers has the change on disk}
-              saved-on: {type: array, items: {type: string}, description: The load balancers that have it on disk}
+              effects: {type: array, items: {type: string}, description: One sentence for each version whose state has changed}
+              provisional: {type: boolean, description: True if the change is not yet stored on a majority of the known load balancers}
+              saved-on: {type: array, items: {type: string}, description: The load balancers that have stored the change}
               missing: {type: object, additionalProperties: {type: string}, description: "The other load balancers, each with a reason"}
   schemas:
     Answered:
       description: >-
-        Every load balancer answers for all of them. Everybody who asks within half a second gets the same answer.
+        Any load balancer returns the data of all load balancers. Responses are cached for half a second.
       type: object
       required: [at, answered, unanswered]
       properties:
-        at: {$ref: "#/components/schemas/Time", description: "The time of the figures"}
+        at: {$ref: "#/components/schemas/Time", description: When the data was collected}
         answered: {$ref: "#/components/schemas/Names"}
         unanswered: {$ref: "#/components/schemas/Names", description: "Load balancers that did not answer in time. Their traffic is missing"}
     LoadBalancerList:
@@ -319,7 +320,7 @@ components:
         - type: object
           required: [certificates]
           properties:
-            count: {type: integer, description: Of all that the filter finds}
+            count: {type: integer, description: Total number of entries that match the filter}
             certificates: {type: array, items: {$ref: "#/components/schemas/Certificate"}}
     SeedList:
       allOf:
@@ -334,7 +335,7 @@ components:
         - type: object
           required: [problems]
           properties:
-            count: {type: integer, description: Of all problems}
+            count: {type: integer, description: Total number of problems}
             problems: {type: array, items: {$ref: "#/components/schemas/Problem"}}
     RouteList:
       allOf:
@@ -362,20 +363,20 @@ components:
       required: [time, method, url, status, duration-seconds, slow, load-balancer]
       properties:
         time: {$ref: "#/components/schemas/Time"}
-        application: {type: string, description: Missing if no route matched}
+        application: {type: string, description: Absent if no route matched}
         method: {type: string}
-        url: {type: string, description: Without the query}
+        url: {type: string, description: The URL without its query}
         status: {type: integer, description: 0 if the client got no response}
         duration-seconds: {type: number}
         endpoint: {type: string}
-        label: {type: string, description: The endpoint for people}
+        label: {type: string, description: Human-readable name of the endpoint}
         member: {type: string}
-        error: {type: string, description: Missing if the application itself answered so}
+        error: {type: string, description: Absent if the response came from the application}
         request-id: {type: string}
         slow: {type: boolean}
         client: {type: string, description: "Only in the log, and only for operators"}
-        serial: {type: integer, description: Only in the log. Grows at each load balancer while it runs}
-        omitted: {type: integer, description: Only in the log. Requests before this one that were too many to be kept}
+        serial: {type: integer, description: "Only in the log. Sequence number, counted per load balancer process"}
+        omitted: {type: integer, description: Only in the log. Number of requests before this one that were skipped by sampling}
         load-balancer: {type: string}
     EventList:
       allOf:
@@ -387,14 +388,14 @@ components:
     Traffic:
       description: >-
         Rates cover the last 4 to 9 seconds. An error is a response with a status of 500 or more, or one that was cut
-        off; for an endpoint also a failed connection. Percentiles cover the last 34 to 69 seconds, measure the time
-        to the head of the response, and are wrong by 11 % at most. TCP applications count connections.
+        off; for an endpoint, a failed connection also counts. Percentiles cover the last 34 to 69 seconds, measure
+        the time to the response header, and are accurate to within 11 %. TCP applications count connections.
       type: object
       properties:
         requests-per-second: {type: number}
         errors-per-second: {type: number}
         in-flight: {type: integer}
-        streams: {type: integer, description: "Those in flight that last, such as WebSockets. Only for an endpoint, and missing if it has none"}
+        streams: {type: integer, description: "Open long-lived connections, such as WebSockets. Only for an endpoint, and missing if it has none"}
         p50-seconds: {type: number}
         p95-seconds: {type: number}
         p99-seconds: {type: number}
@@ -406,21 +407,21 @@ components:
           properties:
             name: {type: string}
             protocol: {type: [string, "null"]}
-            domains: {$ref: "#/components/schemas/Names", description: "In lists only the first 20"}
+            domains: {$ref: "#/components/schemas/Names", description: Limited to the first 20 in lists}
             waiting: {type: integer, description: Requests that wait for an endpoint}
             forgotten-at: {$ref: "#/components/schemas/Time"}
             errors:
               type: object
-              description: Errors in a second that load balancers found, by cause
+              description: Errors per second detected by the load balancers, by cause
               additionalProperties: {type: number}
             requests-by-load-balancer:
               type: object
-              description: Requests in a second, by the name of the load balancer. Those without requests are missing
+              description: Requests per second, by load balancer name. Idle load balancers are omitted
               additionalProperties: {type: number}
             endpoints: {type: array, items: {$ref: "#/components/schemas/Endpoint"}}
             versions:
               type: array
-              description: Those that serve come first. Missing if no endpoint has a version
+              description: Serving versions come first. Absent if no endpoint has a version
               items: {$ref: "#/components/schemas/Version"}
     Version:
       type: object
@@ -430,27 +431,27 @@ components:
         endpoints: {type: integer}
         state: {enum: [serving, canary, spare, waiting, replaced, rolled-back, standing-in]}
         why: {type: string, description: Completes a sentence that begins with the version}
-        current: {type: boolean, description: Whether the others have to be compatible with this one}
+        current: {type: boolean, description: Whether this is the version that other versions must be compatible with}
         held: {type: boolean}
-        percent: {type: integer, description: Share of the clients of a canary}
-        progress: {type: string, description: Why an automatic roll-out does not move yet}
+        percent: {type: integer, description: Share of the clients that a canary gets}
+        progress: {type: string, description: Why an automatic roll-out has not advanced yet}
     Endpoint:
       allOf:
         - {$ref: "#/components/schemas/Traffic"}
         - type: object
           required: [address, member, state]
           properties:
-            address: {type: string, description: "The key in documents. Behind a tunnel it is an invented one"}
-            label: {type: string, description: "For people, such as web1:3000"}
-            machine: {type: string, description: Missing for a static address}
-            name: {type: string, description: "What its backend calls it, such as the name of a container. Absent for a plain port"}
+            address: {type: string, description: "Identifies the endpoint in documents. For an endpoint behind a tunnel, the address is synthetic"}
+            label: {type: string, description: "Human-readable name, such as web1:3000"}
+            machine: {type: string, description: Absent for a static address}
+            name: {type: string, description: "The backend's name for the endpoint, such as the name of a container. Absent for a plain port"}
             member: {type: string}
             weight: {type: integer}
             version: {type: [string, "null"]}
-            state: {enum: [fit, disabled, draining, leaving, unhealthy, ejected, suspected, unchecked, waiting, held, sleeping], description: "`fit` gets requests. An operator has set `disabled` or `draining`. The backend is about to stop (`leaving`) or does not answer (`suspected`). It has failed checks (`unhealthy`) or requests (`ejected`), or has not passed its first check (`unchecked`). A deploy restarts it (`held`), it is stopped until the next request (`sleeping`), or its version must not serve yet (`waiting`)"}
+            state: {enum: [fit, disabled, draining, leaving, unhealthy, ejected, suspected, unchecked, waiting, held, sleeping], description: "`fit`: gets requests. `disabled`, `draining`: set by an operator. `leaving`: its backend is shutting down. `suspected`: its backend is not responding. `unhealthy`: failed health checks. `ejected`: failed requests. `unchecked`: has not passed its first check. `held`: a deploy is restarting it. `sleeping`: stopped until the next request. `waiting`: its version is on hold"}
             since: {$ref: "#/components/schemas/Time"}
             why: {type: string}
-            load-balancers: {$ref: "#/components/schemas/Names", description: "Those that see this state, if others see another one"}
+            load-balancers: {$ref: "#/components/schemas/Names", description: "The load balancers that report this state, if they do not all agree"}
     LoadBalancer:
       allOf:
         - {$ref: "#/components/schemas/Traffic"}
@@ -463,7 +464,7 @@ components:
             state: {type: string}
             self: {type: boolean}
             answered: {type: boolean}
-            share: {type: number, description: Of all requests}
+            share: {type: number, description: Share of all requests}
             version: {type: string}
             uptime-seconds: {type: number}
             revision: {type: integer}
@@ -555,9 +556,9 @@ components:
       required: [time, severity, kind, object, message]
       properties:
         time: {$ref: "#/components/schemas/Time"}
-        severity: {enum: [info, warning, error], description: "With an error, clients get errors"}
+        severity: {enum: [info, warning, error], description: "`error` means that clients are affected"}
         kind: {type: string, description: "`member-joined`, `-left`, `-suspected`, `-recovered`; `load-balancer-started`; `application-appeared`, `-gone`, `-lost`, `-recovered`; `requests-failing`, `-recovered`; `version-started`, or `version-` and its state; `endpoint-` and its state; `configuration-changed`; `certificate-renewed`, `-failing`; `problem-began`, `-ended`; `master-elected`; `machine-ordered`, `-joined`, `-draining`, `-removed`, `-lost`, `-failed`; `scaling-limited`, `-dry-run`"}
-        revision: {type: string, description: That a change of the configuration has made}
+        revision: {type: string, description: The revision created by a configuration change}
         undo: {type: boolean, description: Whether that is still the current revision of its document}
         object: {type: string}
         label: {type: string, description: What people call the object}

@@ -24,7 +24,7 @@ paths:
                       required: [document, revision, conflicts]
                       properties:
                         document: {type: string, description: "Kind and name, such as applications/blog"}
-                        conflicts: {type: integer, description: Revisions that a person has to decide about}
+                        conflicts: {type: integer, description: Conflicting revisions that must be resolved manually}
                         revision: {$ref: "#/components/schemas/RevisionId"}
                         number: {type: integer}
                         author: {type: string}
@@ -36,8 +36,8 @@ paths:
                     required: [type]
                     properties:
                       type: {enum: [embedded, postgresql]}
-                      way: {enum: [push, pull, cluster, copy], description: How changes of the database reach this load balancer now}
-                      serial: {type: integer, description: The latest change of the database that this load balancer has}
+                      way: {enum: [push, pull, cluster, copy], description: How database changes currently reach this load balancer}
+                      serial: {type: integer, description: The latest database change that this load balancer has received}
                   load-balancers:
                     type: object
                     required: [present, away]
@@ -117,11 +117,11 @@ paths:
       - {$ref: "#/components/parameters/Kind"}
       - {$ref: "#/components/parameters/Name"}
     post:
-      summary: Bring back the content of a revision
+      summary: Restore the content of a revision
       parameters:
         - name: revision
           in: query
-          description: The one before the last change without it
+          description: By default, the revision before the last change
           schema: {$ref: "#/components/schemas/RevisionId"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
@@ -138,7 +138,7 @@ paths:
       - {$ref: "#/components/parameters/Kind"}
       - {$ref: "#/components/parameters/Name"}
     get:
-      summary: The revisions of a document, the newest first
+      summary: The revisions of a document, newest first
       responses:
         "200":
           description: The revisions that are kept, without their content
@@ -175,7 +175,7 @@ paths:
       - {$ref: "#/components/parameters/Kind"}
       - {$ref: "#/components/parameters/Name"}
     get:
-      summary: Changes that were made on the other side of a partition and do not count
+      summary: Changes from the other side of a network partition that were overridden
       responses:
         "200":
           description: The current revision, and the conflicts with what each would change
@@ -196,7 +196,7 @@ paths:
       - {$ref: "#/components/parameters/Name"}
       - {$ref: "#/components/parameters/Revision"}
     delete:
-      summary: Decide a conflict in favour of the current revision. To decide for the other one, revert to it
+      summary: Resolve a conflict in favour of the current revision. To choose the other revision, revert to it
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
@@ -236,7 +236,7 @@ paths:
         - {name: application, in: query, schema: {type: string}, description: Only this application}
       responses:
         "200":
-          description: By name, each with its first 20 routes and endpoints
+          description: The applications by name, each with its first 20 routes and endpoints
           content:
             application/json:
               schema:
@@ -259,14 +259,14 @@ paths:
                             required: [kind, place]
                             properties:
                               kind: {enum: [local, document, machine, lease]}
-                              place: {type: string, description: "For people, such as the path of a file"}
+                              place: {type: string, description: "Human-readable location, such as the path of a file"}
   /api/v1/log-level:
     get:
-      summary: What this load balancer logs
+      summary: The log level of this load balancer
       responses:
         "200": {$ref: "#/components/responses/LogLevel"}
     put:
-      summary: Log more or less for a while
+      summary: Change the log level temporarily
       requestBody:
         required: true
         content:
@@ -282,7 +282,7 @@ paths:
         "200": {$ref: "#/components/responses/LogLevel"}
         default: {$ref: "#/components/responses/Error"}
     delete:
-      summary: Log as before
+      summary: Restore the previous log level
       responses:
         "200": {$ref: "#/components/responses/LogLevel"}
 components:
@@ -320,17 +320,17 @@ components:
     Comment:
       name: comment
       in: query
-      description: Why, for the history
+      description: Reason for the change, recorded in the history
       schema: {type: string}
       example: more load than expected
     RemoveFilters:
       name: remove-filters
       in: query
-      description: Filters that the document may lose, such as allow,headers
+      description: Filters that the change is allowed to remove, such as allow,headers
       schema: {type: string}
   responses:
     Change:
-      description: Where the change is saved, or with dry-run what it would do. 202 if it is provisional
+      description: Where the change was saved or, with dry-run, what it would do. Status 202 means that it is provisional
       headers:
         ETag: {description: The new revision, schema: {type: string}}
       content:
@@ -340,7 +340,7 @@ components:
             required: [message, effects, takes-away]
             properties:
               message: {type: string, description: "Such as 'saved on 2 of 3: lb-b is away'"}
-              provisional: {type: boolean, description: Whether no majority of the known load balancers has confirmed it}
+              provisional: {type: boolean, description: True if a majority of the known load balancers has not yet confirmed the change}
               effects: {$ref: "#/components/schemas/Effects"}
               takes-away: {$ref: "#/components/schemas/TakesAway"}
               needs-confirmation: {$ref: "#/components/schemas/NeedsConfirmation"}
@@ -361,7 +361,7 @@ components:
       content:
         text/plain: {schema: {type: string}}
     Invalid:
-      description: The configuration would not be valid, with one problem a line
+      description: The configuration would be invalid. The body lists one problem per line
       content:
         text/plain: {schema: {type: string}}
     LogLevel:
@@ -400,14 +400,14 @@ components:
         required: [path]
         properties:
           path: {type: string, description: JSON pointer (RFC 6901)}
-          from: {description: Missing if the field is new}
-          to: {description: Missing if the field was removed}
+          from: {description: Absent if the field is new}
+          to: {description: Absent if the field was removed}
     Revision:
       type: object
       required: [revision, author, time, comment, deleted]
       properties:
         revision: {$ref: "#/components/schemas/RevisionId"}
-        number: {type: integer, description: Grows with each change of the document}
+        number: {type: integer, description: Increases with each change to the document}
         author: {type: string, description: Name of the token}
         time: {$ref: "#/components/schemas/Time"}
         comment: {type: string}

@@ -8,7 +8,7 @@ paths:
         - name: url
           in: query
           required: true
-          description: Begins with http://, https://, tcp:// or udp://. Without it, http:// is meant.
+          description: Begins with http://, https://, tcp:// or udp://. The default scheme is http://.
           example: http://127.0.0.1:8080/
           schema: {type: string}
         - name: method
@@ -42,10 +42,10 @@ components:
       properties:
         served:
           type: boolean
-          description: Whether an application that is in order gets the request, and clients accept the certificate.
+          description: Whether a healthy application gets the request, and clients accept the certificate.
         requests:
           type: array
-          description: The request, then those to which clients are redirected.
+          description: The original request, followed by any redirected requests.
           items: {$ref: "#/components/schemas/ExplainedRequest"}
         advice:
           type: array
@@ -53,7 +53,7 @@ components:
           items: {type: string}
     ExplainedRequest:
       type: object
-      description: The steps in the order in which the request comes to them. Those that it does not come to are missing.
+      description: The processing steps, in order. Steps that the request does not reach are omitted.
       required: [url, result, filters, other-routes]
       properties:
         url: {type: string}
@@ -65,8 +65,8 @@ components:
               type: string
               enum: [forwarded, tried, waits, answered, no-connection, no-handshake]
               description: >-
-                forwarded: an application gets it. tried: an application gets it, although something speaks against
-                all its endpoints. waits: it waits for an endpoint. answered: the load balancer answers by itself.
+                forwarded: an application gets it. tried: an application gets it, although none of its endpoints is
+                healthy. waits: it waits for an endpoint. answered: the load balancer answers by itself.
                 no-connection, no-handshake: the client cannot connect.
             status: {type: integer, description: Status of the load balancer's own answer.}
             message: {type: string}
@@ -83,7 +83,7 @@ components:
             name: {type: string}
             hosts: {type: array, items: {type: string}}
             not-after: {type: string, format: date-time}
-            valid: {type: boolean, description: Whether it is for the host of the URL and has not expired.}
+            valid: {type: boolean, description: Whether the certificate matches the URL's host and has not expired.}
         filters:
           type: array
           items:
@@ -123,26 +123,26 @@ components:
         member: {type: string}
         weight: {type: integer}
         in-flight: {type: integer}
-        max-in-flight: {type: integer, description: Missing if there is no limit.}
+        max-in-flight: {type: integer, description: Absent if there is no limit.}
         rating:
           type: object
-          description: How the policy rates the endpoint; the lowest value is best. Missing if it does not.
+          description: How the policy rates the endpoint; the lowest value is best. Absent if the policy does not rate endpoints.
           properties:
-            load: {type: number, description: Requests in flight for each 100 of the weight.}
-            expected-wait-seconds: {type: number, description: Time until it probably answers.}
-            resource-use: {type: number, description: "Part of the CPU or memory in use with this request, 0 to 1."}
+            load: {type: number, description: Requests in flight per 100 units of weight.}
+            expected-wait-seconds: {type: number, description: Expected time until the endpoint responds.}
+            resource-use: {type: number, description: "Fraction of CPU or memory that would be in use with this request, from 0 to 1."}
         candidate: {type: boolean, description: Whether the policy considers it for this request.}
         share:
           type: number
           description: >-
-            Part of many such requests that it would get as long as nothing else changes, 0 to 1, exact to about
-            0.01. Missing if the request has to wait.
+            Fraction of such requests that the endpoint would get under current conditions, from 0 to 1, accurate to
+            about 0.01. Absent if the request has to wait.
         objections:
           type: array
-          description: Everything that speaks against it.
+          description: All reasons to avoid the endpoint.
           items:
             type: object
             properties:
-              condition: {type: string, description: "A condition of the status, or full, silent or slow-start."}
+              condition: {type: string, description: "An endpoint condition as in the status, or full, silent or slow-start."}
               reason: {type: string}
               since: {type: string, format: date-time}

@@ -1,7 +1,7 @@
 paths:
   /api/v1/reload:
     post:
-      summary: Read the configuration file of this process again. Names the changes that need a restart; 422 if a file has a mistake
+      summary: Reload the configuration file of this process. The response lists the changes that require a restart. Returns 422 if a file is invalid
       responses:
         "200": {$ref: "#/components/responses/Text"}
         default: {$ref: "#/components/responses/Error"}

@@ -272,7 +272,8 @@ class HandoverTest {
             connection.send(connection.message("release"));
             connection.receive("released", PATIENCE);
 
-            assertThatThrownBy(() -> connection.receive("goodbye", PATIENCE)).hasMessage("the running process goes on");
+            assertThatThrownBy(() -> connection.receive("goodbye", PATIENCE))
+                    .hasMessage("the running process continues to serve");
         }
         awaitCalls("release", "resume");
         assertThat(hanging.waitFor()).isNotZero();
@@ -311,7 +312,7 @@ class HandoverTest {
         StateDirectory locked = state.below(LOCK).forThisProcessAlone();
         locked.hold();
 
-        assertThatThrownBy(this::find).hasMessageContaining("of an older version");
+        assertThatThrownBy(this::find).hasMessageContaining("runs an older version");
         locked.close();
     }
 
@@ -323,7 +324,7 @@ class HandoverTest {
         Files.setOwner(
                 socket, socket.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody"));
 
-        assertThatThrownBy(this::find).hasMessage("it belongs to another user; use the same one");
+        assertThatThrownBy(this::find).hasMessage("it belongs to another user; run the new process as that user");
         assertThat(calls).isEmpty();
     }
 

@@ -18,8 +18,6 @@ class ClassDataArchiveTest {
         ClassDataArchive archive = ClassDataArchive.of(jar, open);
         Files.writeString(Path.of(archive.options().get(0).split("=")[1]), "other code");
 
-        assertThatThrownBy(archive::ensure)
-                .isInstanceOf(IOException.class)
-                .hasMessageContaining("every user may write");
+        assertThatThrownBy(archive::ensure).isInstanceOf(IOException.class).hasMessageContaining("world-writable");
     }
 }

@@ -131,7 +131,7 @@ final class BackupTest {
         try (RandomAccessFile film = new RandomAccessFile(state.resolve("film").toFile(), "rw")) {
             film.setLength(Backup.MAX_BYTES + 1L);
         }
-        assertThatThrownBy(this::backup).hasMessageContaining("has more than 64 MB");
+        assertThatThrownBy(this::backup).hasMessageContaining("is larger than 64 MB");
         assertThat(archive).doesNotExist();
     }
 
@@ -162,9 +162,8 @@ final class BackupTest {
         Path link = Files.createSymbolicLink(directory.resolve("link"), state);
         Files.setAttribute(link, "unix:uid", 4711, LinkOption.NOFOLLOW_LINKS);
 
-        assertThatThrownBy(() -> backup(link)).hasMessageContaining("to the files of another user");
-        assertThatThrownBy(() -> new Restoration(backup, link).run())
-                .hasMessageContaining("to the files of another user");
+        assertThatThrownBy(() -> backup(link)).hasMessageContaining("to another user's files");
+        assertThatThrownBy(() -> new Restoration(backup, link).run()).hasMessageContaining("to another user's files");
 
         Files.setAttribute(state, "unix:uid", 4711);
         Files.setPosixFilePermissions(state, PosixFilePermissions.fromString("rwxrwx---"));

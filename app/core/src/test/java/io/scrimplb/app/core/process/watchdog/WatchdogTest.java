@@ -79,7 +79,7 @@ final class WatchdogTest {
 
         check(1, SECOND);
 
-        assertThat(ends).singleElement().asString().startsWith("scrimp: out of memory; ending with exit code 1");
+        assertThat(ends).singleElement().asString().startsWith("scrimp: out of memory; exiting with code 1");
     }
 
     @Test
@@ -90,7 +90,7 @@ final class WatchdogTest {
         assertThat(ends).isEmpty();
 
         check(1, SECOND);
-        assertThat(ends).singleElement().asString().startsWith("scrimp: event loop 1 has not answered for 120 s;");
+        assertThat(ends).singleElement().asString().startsWith("scrimp: event loop 1 has not responded for 120 s;");
     }
 
     @Test

@@ -132,7 +132,7 @@ class EnrollmentTest {
 
         assertThat(two.enroll(invitation, machine)).contains("certificate").doesNotContain("scrimp-secret");
         assertThat(one.enroll(invitation, machine)).contains("certificate");
-        assertThat(one.enroll(invitation, MachineKey.generate())).contains("was used by web_1");
+        assertThat(one.enroll(invitation, MachineKey.generate())).contains("was already used by web_1");
     }
 
     @Test
@@ -277,7 +277,7 @@ class EnrollmentTest {
         assertThat(one.enroll(machine, machine)).contains("certificate");
 
         secrets.remove(0);
-        assertThat(one.enroll(machine, machine)).contains("does not know");
+        assertThat(one.enroll(machine, machine)).contains("has no record of");
     }
 
     @Test
@@ -285,8 +285,8 @@ class EnrollmentTest {
         MachineKey victim = MachineKey.generate();
         one.enroll(one.issue(Kind.INVITATION, "backend"), victim);
 
-        assertThat(one.enroll(one.issue(Kind.JOIN_TOKEN, "backend"), victim)).contains("is in use");
-        assertThat(one.enroll(MachineKey.generate(), victim)).contains("does not know");
+        assertThat(one.enroll(one.issue(Kind.JOIN_TOKEN, "backend"), victim)).contains("is already in use");
+        assertThat(one.enroll(MachineKey.generate(), victim)).contains("has no record of");
         assertThat(one.ask(victim, "[")).contains("cannot read the request");
         assertThat(one.ask(victim, "{\"role\":\"BACKEND\",\"key\":\"AAAA\"}")).contains("cannot read the request");
     }

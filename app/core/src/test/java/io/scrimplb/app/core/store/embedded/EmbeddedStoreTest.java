@@ -168,7 +168,7 @@ final class EmbeddedStoreTest {
 
         assertThatThrownBy(() -> store.save(Edits.put(BLOG, "{\"weight\":2}", "anna", "")))
                 .isInstanceOf(StoreException.class)
-                .hasMessageStartingWith("the change is not saved, because ")
+                .hasMessageStartingWith("the change was not saved, because ")
                 .extracting(refused -> ((StoreException) refused).kind())
                 .isEqualTo(StoreException.Kind.DISK);
         assertThat(store.current().content(BLOG)).contains("{\"weight\":1}");
@@ -193,6 +193,6 @@ final class EmbeddedStoreTest {
 
         assertThat(refused.await(3, TimeUnit.SECONDS)).isTrue();
         assertThatThrownBy(() -> store.save(Edits.put(BLOG, "{}", "anna", "")))
-                .hasMessage("the load balancer is stopping; ask another one");
+                .hasMessage("the load balancer is stopping; try another load balancer");
     }
 }

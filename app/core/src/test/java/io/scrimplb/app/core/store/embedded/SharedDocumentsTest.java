@@ -77,7 +77,7 @@ final class SharedDocumentsTest {
             put(a, "applications/app-" + i, i);
         }
         put(a, "applications/one-more", 0);
-        assertThat(answers).hasSize(1_001).last().asString().startsWith("there are 1000 documents, and no more");
+        assertThat(answers).hasSize(1_001).last().asString().startsWith("the limit of 1000 documents has been reached");
 
         b.start();
         cluster.run(15_000);
@@ -160,7 +160,7 @@ final class SharedDocumentsTest {
         startBoth();
         save(a, Edits.put(BLOG, "{\"message\":\"\\ud83d\"}", "anna", ""));
 
-        assertThat(answers).containsExactly("a text of the document has half a character, such as \\ud83d alone");
+        assertThat(answers).containsExactly("a string in the document contains an unpaired surrogate, such as \\ud83d");
     }
 
     @Test
@@ -435,8 +435,8 @@ final class SharedDocumentsTest {
         assertThat(answers)
                 .containsExactly(
                         "on [lb-a], not on {lb-b=cannot write it: No space left on device}",
-                        "the change is not saved, because memory cannot be written: No space left on device",
-                        "the change is not saved, because memory cannot be written: No space left on device");
+                        "the change was not saved, because memory cannot be written: No space left on device",
+                        "the change was not saved, because memory cannot be written: No space left on device");
         assertThat(applications(b)).isEqualTo(Map.of("blog", "{\"value\":1}")).isEqualTo(applications(a));
 
         b.files.full = false;

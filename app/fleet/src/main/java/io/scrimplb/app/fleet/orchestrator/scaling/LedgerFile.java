@@ -24,7 +24,9 @@ final class LedgerFile implements PrimaryLedgerStore.Disk {
                     .orElse(Saved.NONE);
         } catch (IOException | IllegalArgumentException e) {
             throw new IOException(
-                    directory.path().resolve(NAME) + " cannot be read; remove it if the other orchestrators run", e);
+                    directory.path().resolve(NAME)
+                            + " cannot be read; remove it if the other orchestrators are running",
+                    e);
         }
     }
 

@@ -92,7 +92,7 @@ public final class OrchestratorAgent {
                 context.conditions().retire(member);
             } else if (member.id().equals(view.self().id()) && !stopping) {
                 stopping = true;
-                log.info("the orchestrator removes this machine");
+                log.info("the orchestrator is removing this machine");
                 stop.run();
             }
         }

@@ -20,15 +20,17 @@ public record OrchestratorFigures(
     private static final Descriptor ORCHESTRATOR_MASTER =
             new Descriptor("scrimp_orchestrator_master", "1 on the master, 0 on the other orchestrators.");
     private static final Descriptor ORCHESTRATOR_TERM = new Descriptor(
-            "scrimp_orchestrator_term", "The term that actuators get. Grows with each master that acts; 0 on workers.");
-    private static final Descriptor ORCHESTRATOR_DECISIONS =
-            new Descriptor("scrimp_orchestrator_decisions_total", "Decisions of this orchestrator as the master.");
+            "scrimp_orchestrator_term",
+            "Term number passed to actuators. It increases each time a new master acts, and is 0 on" + " workers.");
+    private static final Descriptor ORCHESTRATOR_DECISIONS = new Descriptor(
+            "scrimp_orchestrator_decisions_total",
+            "Scaling decisions made by this orchestrator while it was the master.");
     private static final Descriptor MACHINES_WANTED = new Descriptor(
             "scrimp_orchestrator_machines_wanted",
             "Machines that a group should have after its next step, within min and max. Only on the master.");
     private static final Descriptor MACHINES_PRESENT = new Descriptor(
             "scrimp_orchestrator_machines_present",
-            "Machines of a group that are in the cluster and not on their way out. Only on the master.");
+            "Machines of a group that are in the cluster and not being removed. Only on the master.");
 
     /** @param present without those that are on their way out */
     public record Machines(int wanted, int present) {}

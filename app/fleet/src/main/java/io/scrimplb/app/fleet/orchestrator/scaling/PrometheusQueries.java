@@ -52,13 +52,13 @@ final class PrometheusQueries {
         JsonNode sample = data.path("result");
         if (!data.path("resultType").asText().equals("scalar")) {
             if (sample.size() != 1) {
-                throw new IOException("the answer has " + sample.size() + " series instead of one");
+                throw new IOException("the response has " + sample.size() + " series instead of one");
             }
             sample = sample.path(0).path("value");
         }
         double value = sample.path(1).asDouble(Double.NaN);
         if (!Double.isFinite(value)) {
-            throw new IOException("the answer is not a finite number");
+            throw new IOException("the response is not a finite number");
         }
         return value;
     }

@@ -66,7 +66,7 @@ final class Scaler {
 
     private final Map<Machine, Long> removalTried = new HashMap<>();
     private final Queue<Outcome> outcomes = new ArrayDeque<>();
-    private Demand demand = new Demand(Demand.Kind.SAME, "it has not looked yet");
+    private Demand demand = new Demand(Demand.Kind.SAME, "not evaluated yet");
     private long demandSince;
     /** For how long the rules have asked for more, less their pauses; at most {@code sustain}. */
     private long pressure;
@@ -228,7 +228,7 @@ final class Scaler {
                         present && machine.state() == State.REMOVED
                                 ? step(
                                         ledger.with(machine, State.DRAINING),
-                                        info("machine-draining", name + " came too late"))
+                                        info("machine-draining", name + " joined too late"))
                                 : new Step(
                                         ledger,
                                         Optional.empty(),
@@ -247,7 +247,8 @@ final class Scaler {
             if (outcome.refused()) {
                 return giveUp(ledger.without(machine), machine.name() + " was refused: " + why, now);
             }
-            return fail(ledger, machine.name() + " may not have been made; it is removed unless it joins: " + why);
+            return fail(
+                    ledger, machine.name() + " may not have been created; it will be removed unless it joins: " + why);
         }
         if (why != null) {
             removalTried.put(machine, now);
@@ -274,7 +275,7 @@ final class Scaler {
         }
         changed = now;
         if (dryRun) {
-            return Optional.of(step(ledger, info("scaling-dry-run", "would add one: " + demand.reason())));
+            return Optional.of(step(ledger, info("scaling-dry-run", "would add a machine: " + demand.reason())));
         }
         String name = MachineOrder.newName(group.application().isPresent(), random);
         Machine machine = new Machine(name, group.name(), State.ORDERED);
@@ -294,7 +295,7 @@ final class Scaler {
         changed = now;
         if (dryRun) {
             String text =
-                    newest.map(machine -> "would remove " + machine.name()).orElse("could spare one");
+                    newest.map(machine -> "would remove " + machine.name()).orElse("could remove a machine");
             return Optional.of(step(ledger, info("scaling-dry-run", text + ": " + demand.reason())));
         }
         return newest.map(machine -> step(

@@ -46,7 +46,7 @@ final class TlsProbe implements CertificateMonitor.Probe {
 
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-            throw new CertificateException("this is a client");
+            throw new CertificateException("client certificates are not supported here");
         }
 
         @Override

@@ -2,10 +2,10 @@ paths:
   /api/v1/orchestrator:
     get:
       x-role: viewer
-      summary: Who is the master, and on the master what it sees and which machines it has
+      summary: Which orchestrator is the master. The master also reports its measurements and machines
       responses:
         "200":
-          description: At most a second old
+          description: The orchestrator's state, at most one second old
           content:
             application/json:
               schema:
@@ -13,11 +13,11 @@ paths:
                 required: [role, workers, share]
                 properties:
                   role: {enum: [master, worker]}
-                  master: {type: string, description: Host name. Missing for a moment after the start}
-                  workers: {type: array, items: {type: string}, description: Who has a share}
-                  share: {type: array, items: {type: string}, description: The members that this one watches}
+                  master: {type: string, description: Host name. Absent for a moment after the start}
+                  workers: {type: array, items: {type: string}, description: The orchestrators that share the monitoring work}
+                  share: {type: array, items: {type: string}, description: The members that this orchestrator monitors}
                   obstacle: {type: string, description: Why the master does not act}
-                  fencing-term: {type: integer, description: What actuators get}
+                  fencing-term: {type: integer, description: The term number passed to actuators}
                   machines:
                     type: array
                     items:
@@ -42,10 +42,10 @@ paths:
   /api/v1/orchestrator/forget:
     post:
       x-role: operator
-      summary: Makes the master stop counting the load balancers that are away, and a new primary stop waiting for earlier orders
+      summary: Make the master stop counting absent load balancers, and make a new primary stop waiting for earlier orders
       responses:
         "202":
-          description: It does so as soon as it may act
+          description: Accepted. It takes effect as soon as the master is able to act
           content: {text/plain: {schema: {type: string}}}
         "409":
           description: This load balancer is not the master

@@ -111,7 +111,7 @@ class ScalerTest {
         cpu.putAll(Map.of(buyOne(), 1.0, "own", 1.0, "other", 100.0));
         run(500);
         assertThat(events).hasSize(2);
-        assertThat(scaler.problem(now).orElseThrow().argument("reason")).isEqualTo("figures are missing for cpu");
+        assertThat(scaler.problem(now).orElseThrow().argument("reason")).isEqualTo("metrics are missing for cpu");
     }
 
     @Test
@@ -174,7 +174,7 @@ class ScalerTest {
         cpu.putAll(Map.of(buyOne(), 1.0, "own", -1.0));
         run(500);
         assertThat(events).hasSize(2);
-        assertThat(scaler.problem(now).orElseThrow().argument("reason")).isEqualTo("figures are missing for cpu");
+        assertThat(scaler.problem(now).orElseThrow().argument("reason")).isEqualTo("metrics are missing for cpu");
     }
 
     @Test
@@ -243,7 +243,7 @@ class ScalerTest {
         scaler = new Scaler(GROUP, true, new Random(1), 0);
         cpu.put("own", 90.0);
         run(100);
-        assertThat(events).containsExactly("scaling-dry-run: would add one: cpu is 90, above 70");
+        assertThat(events).containsExactly("scaling-dry-run: would add a machine: cpu is 90, above 70");
         assertThat(calls).isEmpty();
         assertThat(ledger).isEqualTo(Ledger.EMPTY);
     }

@@ -1,10 +1,10 @@
 paths:
   /api/v1/doctor:
     get:
-      summary: Checks this process and what is around it; takes up to 8 seconds
+      summary: Check this process and its environment. Takes up to 8 seconds
       responses:
         "200":
-          description: What was found
+          description: The results of the checks
           content:
             application/json:
               schema:

@@ -2,10 +2,10 @@
 paths:
   /api/v1/history:
     get:
-      summary: Traffic of the last 30 days as series, with what has changed meanwhile
+      summary: Time series of up to 30 days of traffic, with the events of that period
       description: >-
         All traffic, or that of one application or load balancer. Each series has 225 points. `requests`, `errors` and
-        `bytes` count each step.
+        `bytes` are totals per step.
       parameters:
         - {$ref: "#/components/parameters/Span"}
         - name: application
@@ -19,7 +19,7 @@ paths:
           schema: {type: string}
       responses:
         "200":
-          description: The series. All have the same number of points; null if nothing is known
+          description: The series. All have the same number of points, and a point without data is null
           content:
             application/json:
               schema:
@@ -48,12 +48,12 @@ paths:
       parameters:
         - name: application
           in: query
-          description: Only those of this application
+          description: Only the usage of this application
           schema: {type: string}
           example: hello
       responses:
         "200":
-          description: The days of UTC, the oldest first. One of which nothing is known has only its date
+          description: One entry per UTC day, oldest first. A day without data has only its date
           content:
             application/json:
               schema:
@@ -76,13 +76,12 @@ paths:
     get:
       summary: The totals, the first problems, and one page of the applications
       description: >-
-        Ask for this instead of `applications` if you ask again and again: its size does not grow with the number of
-        applications.
+        Use this instead of `applications` for polling: its size does not grow with the number of applications.
       parameters:
         - {$ref: "#/components/parameters/Span"}
         - name: filter
           in: query
-          description: A part of a name, a domain, a machine or an address
+          description: Text to search for in names, domains, machines and addresses
           schema: {type: string}
         - name: offset
           in: query
@@ -90,7 +89,7 @@ paths:
           schema: {type: integer, minimum: 0, default: 0}
         - name: limit
           in: query
-          description: How many applications
+          description: Maximum number of applications to return
           schema: {type: integer, minimum: 0, maximum: 100, default: 25}
       responses:
         "200":
@@ -117,10 +116,10 @@ paths:
                               machines: {type: integer}
                       problem-count: {type: integer}
                       problems: {type: array, description: The first 20, items: {$ref: "#/components/schemas/Problem"}}
-                      matched: {type: integer, description: Applications that the filter finds}
+                      matched: {type: integer, description: Number of applications that match the filter}
                       applications:
                         type: array
-                        description: Those with errors first, then those with warnings, then by name
+                        description: Applications with errors come first, then those with warnings, then the rest by name
                         items: {$ref: "#/components/schemas/ApplicationRow"}
         default: {$ref: "#/components/responses/Error"}
 components:
@@ -128,14 +127,14 @@ components:
     Span:
       name: span
       in: query
-      description: Without it, 15m for the history and 24h for the others
+      description: The default is 15m for the history, and 24h for the other calls
       schema: {enum: [15m, 1h, 24h, 30d]}
       example: 1h
   schemas:
     Series: {type: array, items: {type: [number, "null"]}}
     Usage:
       description: >-
-        Bytes are those between clients and load balancers, without packet headers and TLS handshakes. Sleep and
+        Bytes are counted between clients and load balancers, without packet headers and TLS handshakes. Sleep and
         deploys count as available, and maintenance does not count. While a load balancer is away, its requests and
         bytes are missing.
       type: object
@@ -144,7 +143,7 @@ components:
         errors: {type: integer}
         bytes-in: {type: integer, description: From clients}
         bytes-out: {type: integer, description: To clients}
-        availability: {type: number, description: "Share of the known time with an endpoint for requests, 0 to 1"}
+        availability: {type: number, description: "Fraction of the observed time during which an endpoint was available, from 0 to 1"}
     ApplicationRow:
       allOf:
         - {$ref: "#/components/schemas/Application"}
@@ -157,15 +156,15 @@ components:
             ports: {type: array, items: {type: string}, description: "Such as 5432/tcp or 51820/udp, if there is no link"}
             machines: {$ref: "#/components/schemas/Names"}
             redirect: {type: string, description: Where it redirects all requests}
-            protection: {$ref: "#/components/schemas/Protection", description: "Filters that are in force for its domains"}
-            partly: {$ref: "#/components/schemas/Protection", description: "Those of them that leave out some paths, domains or clients"}
+            protection: {$ref: "#/components/schemas/Protection", description: Protective filters that apply to the application's domains}
+            partly: {$ref: "#/components/schemas/Protection", description: "The protective filters that exempt some paths, domains or clients"}
             maintenance:
               type: object
               properties:
                 message: {type: string}
                 until: {$ref: "#/components/schemas/Time"}
             problems: {type: array, description: The first 3, items: {$ref: "#/components/schemas/Problem"}}
-            total: {$ref: "#/components/schemas/Usage", description: "In the span"}
+            total: {$ref: "#/components/schemas/Usage", description: Totals over the span}
             trend: {$ref: "#/components/schemas/Series", description: "Requests in each step of the span"}
             last-request: {$ref: "#/components/schemas/Time"}
     Protection: {type: array, items: {enum: [password, login, client-certificate, allow, deny, rate-limit]}}

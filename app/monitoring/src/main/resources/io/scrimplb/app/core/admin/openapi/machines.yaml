@@ -4,7 +4,7 @@ paths:
       summary: The members of the cluster with their credentials, and the machines that are away and may return
       responses:
         "200":
-          description: Those that are not revoked
+          description: The machines that have not been revoked
           content:
             application/json:
               schema:
@@ -19,31 +19,31 @@ paths:
                       properties:
                         name: {type: string}
                         role: {enum: [lb, backend]}
-                        id: {type: string, description: By which it is revoked. Empty in an open cluster}
+                        id: {type: string, description: Identifier used to revoke the machine. Empty in an open cluster}
                         joined-by: {enum: [invitation, token, secret, its lb, ""]}
                         state: {enum: [up, old-secret, away]}
-                        address: {type: string, description: Of its cluster port; missing if it is away}
+                        address: {type: string, description: Address of the machine's cluster port. Absent if the machine is away}
                         member: {type: string, description: Its name in the status while it is present}
                         shown-with: {type: string, description: "For a backend on the machine of a load balancer, the `member` of that load balancer"}
-                        host: {type: string, description: Its name in the documents of members}
+                        host: {type: string, description: The machine's name in `members` documents}
                         self: {type: boolean}
                         tenant: {type: boolean, description: Whether its token limits domains or ports}
                         path: {enum: [direct, tunnel, local], description: How this load balancer reaches its applications}
-                        version: {type: string, description: Of Scrimp LB}
+                        version: {type: string, description: Version of Scrimp LB}
                         cpu: {type: number, description: "Share of the host's cores in use, 0 to 1"}
                         memory: {type: number, description: "Share of the host's memory in use, 0 to 1"}
                         applications: {type: array, items: {type: string}, description: The first 10}
                         application-count: {type: integer}
-                        in-flight: {type: integer, description: From all load balancers}
+                        in-flight: {type: integer, description: Requests in flight from all load balancers}
                         service: {enum: [enabled, draining, disabled]}
-                        last-seen: {type: string, format: date-time, description: "If it is away, and the events still say when it left"}
+                        last-seen: {type: string, format: date-time, description: "When an absent machine left, if that event is still recorded"}
                         limits: {$ref: "#/components/schemas/CredentialLimits"}
   /api/v1/tokens:
     get:
-      summary: The tokens that are listed, and the invitations that can still be used. Never their text
+      summary: Registered tokens and unused invitations. Their secret values are never returned
       responses:
         "200":
-          description: The oldest first
+          description: The entries, oldest first
           content:
             application/json:
               schema:
@@ -63,7 +63,7 @@ paths:
                         expires: {type: string, format: date-time}
                         limits: {$ref: "#/components/schemas/CredentialLimits"}
     post:
-      summary: Lists a token that 'scrimp token create' has signed. Otherwise it is listed at its first use
+      summary: Register a token signed by 'scrimp token create'. Otherwise it is registered on first use
       requestBody:
         content:
           application/json:
@@ -72,20 +72,20 @@ paths:
               required: [token]
               properties:
                 token: {type: string}
-                name: {type: string, description: For a join token}
+                name: {type: string, description: Name to give to a join token}
       responses:
         "200": {$ref: "#/components/responses/CredentialChange"}
         "202": {$ref: "#/components/responses/CredentialChange"}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/invitations:
     post:
-      summary: Makes an invitation for one machine. Needs the admin-token, the Unix socket, or an operator's session
+      summary: Create an invitation for one machine. Requires the admin-token, the Unix socket, or an operator's session
       requestBody:
         content:
           application/json:
             schema:
               type: object
-              description: Each field is a text, as for the flag of 'scrimp invite'
+              description: Each field is a string in the syntax of the corresponding 'scrimp invite' flag
               properties:
                 name: {type: string}
                 role: {enum: [backend, lb]}
@@ -100,7 +100,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v1/revocations:
     post:
-      summary: Revokes a machine, an invitation or a token. If it has the cluster secret, that is rotated
+      summary: Revoke a machine, an invitation or a token. If its holder knows the cluster secret, the secret is rotated
       requestBody:
         content:
           application/json:
@@ -115,7 +115,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v1/secret/rotate:
     post:
-      summary: Gives the cluster a new secret. /api/v1/machines tells who has fetched it
+      summary: Rotate the cluster secret. /api/v1/machines shows which machines have the new secret
       responses:
         "200": {$ref: "#/components/responses/CredentialChange"}
         "202": {$ref: "#/components/responses/CredentialChange"}
@@ -123,7 +123,7 @@ paths:
 components:
   responses:
     CredentialChange:
-      description: Done. The status is 202 if a majority of the load balancers has not stored it
+      description: The change was applied. The status is 202 if it is not yet stored on a majority of the load balancers
       content:
         application/json:
           schema:
@@ -136,10 +136,10 @@ components:
               missing: {type: object, additionalProperties: {type: string}}
               invitation: {type: string, description: A new invitation}
               command: {type: string, description: What to run on the other machine}
-              expires: {type: string, format: date-time, description: Of that invitation}
-              id: {type: string, description: Of that invitation}
+              expires: {type: string, format: date-time, description: When the invitation expires}
+              id: {type: string, description: When the invitation expires}
               hosts: {type: array, items: {type: string}, description: The addresses in that invitation}
-              revoked: {type: string, description: The names of what was revoked}
+              revoked: {type: string, description: "The names of the revoked machines, invitations and tokens"}
               rotated: {type: boolean, description: Whether a revocation has changed the secret}
   schemas:
     CredentialLimits:

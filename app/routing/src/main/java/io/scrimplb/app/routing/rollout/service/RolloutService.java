@@ -229,7 +229,7 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     private static List<RolloutMessage> decode(String text) throws IOException {
         List<RolloutMessage> all = RolloutCodec.read(text);
         if (all.isEmpty() && !text.isEmpty()) {
-            throw new IOException("no line is a roll-out");
+            throw new IOException("no line contains a valid roll-out");
         }
         return all;
     }
@@ -280,7 +280,12 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
                             decided.complete(new Decided(changes, Optional.empty()));
                             return false;
                         }
-                        log.info("{} decided about {} of {}: {}", who, version, application, action.label());
+                        log.info(
+                                "{} changed the roll-out of version {} of {}: {}",
+                                who,
+                                version,
+                                application,
+                                action.label());
                         var unused = replicate(application)
                                 .thenAccept(stored -> decided.complete(new Decided(changes, Optional.of(stored))));
                         return registry.rolloutsChanged();

@@ -24,7 +24,7 @@ public final class SavedRollouts {
     /** @param cluster identifies the cluster; the file of another one is not used */
     public SavedRollouts(SavedStates files, ClusterMark cluster) {
         this.file = files.file(
-                "rollouts.jsonl", "after a restart, this load balancer does not know which versions have to wait");
+                "rollouts.jsonl", "after a restart, this load balancer will not know which versions are on hold");
         this.cluster = cluster;
     }
 
