@@ -71,6 +71,10 @@ final class ProblemFinder {
                 }
             }
         }
+        if (previous.stream().map(problem -> problem.withSince(now)).toList().equals(List.copyOf(found))) {
+            // Matching problems by identity renders their messages, which most changes do not need.
+            return previous;
+        }
         Problems dated = new Problems();
         dated.set(previous);
         dated.set(found);
