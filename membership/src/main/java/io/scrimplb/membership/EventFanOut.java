@@ -59,12 +59,12 @@ public record EventFanOut(List<MembershipEvents> listeners, Consumer<Runnable> r
     }
 
     @Override
-    public void problemFound(String message) {
-        toAll(events -> events.problemFound(message));
+    public void problemFound(ClusterProblem problem) {
+        toAll(events -> events.problemFound(problem));
     }
 
     @Override
-    public void notFound(String message) {
-        toAll(events -> events.notFound(message));
+    public void notFound(ClusterProblem problem) {
+        toAll(events -> events.notFound(problem));
     }
 }

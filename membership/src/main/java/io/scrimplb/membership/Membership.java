@@ -19,7 +19,7 @@ public interface Membership extends MessageSender, AutoCloseable {
      *
      * @return one line for the operator; empty if no seed can lead to a member of this cluster
      */
-    Optional<String> whyIsolated();
+    Optional<ClusterProblem> whyIsolated();
 
     /** The members that this one reaches only through a third one. Does not block. */
     default List<BrokenLink> brokenLinks() {

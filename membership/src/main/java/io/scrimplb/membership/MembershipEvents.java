@@ -57,14 +57,14 @@ public interface MembershipEvents {
     /** A member of the current view, maybe this one, has told this load balancer what is wrong on its machine. May be repeated. */
     default void problemsChanged(Member member, MemberProblems problems) {}
 
-    /** A problem for the status page; one line, reported once for each change. */
-    default void problemFound(String message) {}
+    /** A problem for the status page; reported once for each change. */
+    default void problemFound(ClusterProblem problem) {}
 
     /**
-     * Why this member finds no cluster or misses other members; one line, reported once for each cause. Ends when the
+     * Why this member finds no cluster or misses other members; reported once for each cause. Ends when the
      * view contains the members that it was looking for.
      */
-    default void notFound(String message) {
-        problemFound(message);
+    default void notFound(ClusterProblem problem) {
+        problemFound(problem);
     }
 }

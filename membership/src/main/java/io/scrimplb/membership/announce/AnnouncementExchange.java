@@ -3,6 +3,7 @@ package io.scrimplb.membership.announce;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.DrainProgress;
@@ -120,8 +121,10 @@ public final class AnnouncementExchange {
         backends.viewChanged(next.members().stream().filter(m -> !isSelf(m)).toList(), merged, now);
         reports.retain(next.members().stream().map(Member::id).collect(Collectors.toSet()));
         if (enough && backends.leftOut() > 0) {
-            trouble("the cluster has more than " + BackendTable.MAX_BACKENDS + " backends: the applications of "
-                    + backends.leftOut() + " of them are not used; split the backends into separate clusters");
+            trouble(ClusterProblem.Kind.TOO_MANY_BACKENDS.of(
+                    "the cluster has more than " + BackendTable.MAX_BACKENDS + " backends: the applications of "
+                            + backends.leftOut() + " of them are not used",
+                    "split the backends into separate clusters"));
         }
         if (!newLoadBalancers.isEmpty()) {
             backends.known().forEach((id, known) -> {
@@ -145,7 +148,7 @@ public final class AnnouncementExchange {
     public void announce(Announcement announcement) {
         OwnAnnouncement.Change change = own.announce(announcement);
         if (loggedAnnouncements.changed(view.self().id(), change.problems())) {
-            change.problems().forEach(this::trouble);
+            change.problems().forEach(problem -> trouble(ClusterProblem.Kind.ANNOUNCEMENT_INCOMPLETE.of(problem)));
         }
         if (change.changed()) {
             loadBalancers().filter(to -> !isSelf(to)).forEach(this::announceTo);
@@ -340,7 +343,8 @@ public final class AnnouncementExchange {
     private void reportAnnouncement(String senderId, List<String> found, long now) {
         view.member(senderId).ifPresent(sender -> {
             if (loggedAnnouncements.changed(senderId, found) && backends.allowsLogLine(senderId, now)) {
-                found.forEach(problem -> trouble(describe(sender) + ": " + problem));
+                found.forEach(problem ->
+                        trouble(ClusterProblem.Kind.ANNOUNCEMENT_INCOMPLETE.of(describe(sender) + ": " + problem)));
             }
             reports.setAnnouncementProblems(senderId, found, now);
             reports.repeat(senderId, now);
@@ -436,14 +440,14 @@ public final class AnnouncementExchange {
     private void complain(Member sender, String why) {
         hostile.increment();
         if (loggedMessages.first(sender.id())) {
-            trouble("a message from " + describe(sender)
-                    + " was ignored (further invalid messages are counted but not logged): " + why);
+            trouble(ClusterProblem.Kind.MESSAGE_INVALID.of("a message from " + describe(sender)
+                    + " was ignored (further invalid messages are counted but not logged): " + why));
         }
     }
 
-    private void trouble(String message) {
-        LOG.warn(message);
-        events.problemFound(message);
+    private void trouble(ClusterProblem problem) {
+        LOG.warn("{}", problem);
+        events.problemFound(problem);
     }
 
     private static String describe(Member member) {

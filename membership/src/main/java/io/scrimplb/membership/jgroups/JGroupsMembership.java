@@ -3,6 +3,7 @@ package io.scrimplb.membership.jgroups;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.BrokenLink;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Inquiry;
@@ -203,7 +204,7 @@ public final class JGroupsMembership implements Membership {
     }
 
     @Override
-    public Optional<String> whyIsolated() {
+    public Optional<ClusterProblem> whyIsolated() {
         return diagnosis.whyIsolated(seedReader.seeds());
     }
 
@@ -398,7 +399,7 @@ public final class JGroupsMembership implements Membership {
                 if (!message.equals(logged)) {
                     logged = message;
                     LOG.warn(message);
-                    dispatcher.notFound(message);
+                    dispatcher.notFound(ClusterProblem.Kind.JOIN_PENDING.of(message));
                 }
             }
             if (closes(JOIN_RETRY.after(++failures).toMillis())) {

@@ -2,6 +2,7 @@ package io.scrimplb.membership.jgroups;
 
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.EventFanOut;
@@ -183,13 +184,13 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         }
     }
 
-    void trouble(String message) {
-        run(() -> events.problemFound(message));
+    void trouble(ClusterProblem problem) {
+        run(() -> events.problemFound(problem));
     }
 
     /** Reports why this member finds no cluster, or misses others. */
-    void notFound(String message) {
-        run(() -> events.notFound(message));
+    void notFound(ClusterProblem problem) {
+        run(() -> events.notFound(problem));
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.scrimplb.membership.jgroups;
 
+import io.scrimplb.membership.ClusterProblem;
+import io.scrimplb.membership.ClusterProblem.Kind;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.DialResult;
 import io.scrimplb.membership.transport.ProtocolVersions;
@@ -30,17 +32,18 @@ final class SeedDiagnosis {
     /** Time for a member at a seed to find a cluster itself. */
     private static final long NO_CLUSTER_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-    private static final String NAME_UNKNOWN =
-            "the host name cannot be resolved; check its spelling and this machine's DNS settings";
-    private static final String SILENT = "no answer; check the address and any firewalls in between";
+    private static final ClusterProblem NAME_UNKNOWN = Kind.SEED_UNREACHABLE.of(
+            "the host name cannot be resolved", "check its spelling and this machine's DNS settings");
+    private static final ClusterProblem SILENT =
+            Kind.SEED_UNREACHABLE.of("no answer", "check the address and any firewalls in between");
 
     private final String clusterName;
     private final Role role;
     private final ProtocolVersions versions;
     private final Function<InetSocketAddress, DialResult> dialResult;
-    private final Consumer<String> trouble;
+    private final Consumer<ClusterProblem> trouble;
     private final LongSupplier nanos;
-    private final Map<String, String> logged = new HashMap<>();
+    private final Map<String, ClusterProblem> logged = new HashMap<>();
     private boolean searching;
     private long sinceNanos;
 
@@ -55,7 +58,7 @@ final class SeedDiagnosis {
             Role role,
             ProtocolVersions versions,
             Function<InetSocketAddress, DialResult> dialResult,
-            Consumer<String> trouble,
+            Consumer<ClusterProblem> trouble,
             LongSupplier nanos) {
         this.clusterName = clusterName;
         this.role = role;
@@ -88,17 +91,17 @@ final class SeedDiagnosis {
     }
 
     /** See {@link io.scrimplb.membership.Membership#whyIsolated}. */
-    Optional<String> whyIsolated(ResolvedSeeds seeds) {
+    Optional<ClusterProblem> whyIsolated(ResolvedSeeds seeds) {
         if (!seeds.read()) {
-            return Optional.of("the seeds have not been read yet");
+            return Optional.of(Kind.JOIN_PENDING.of("the seeds have not been read yet"));
         }
         // An unknown name does not count: some name servers list a load balancer only once it is ready.
         for (Map.Entry<String, List<IpAddress>> seed : seeds.bySeed().entrySet()) {
             for (IpAddress address : seed.getValue()) {
                 DialResult found = resultOf(address);
                 if (found.outcome().mayBeAMember()) {
-                    String cause = found.outcome() == DialResult.Outcome.MEMBER
-                            ? "a member answers there, but has not admitted this member yet"
+                    ClusterProblem cause = found.outcome() == DialResult.Outcome.MEMBER
+                            ? Kind.JOIN_PENDING.of("a member answers there, but has not admitted this member yet")
                             : cause(found, PATIENCE_NANOS, false).orElse(SILENT);
                     return Optional.of(notFound(List.of(seed.getKey()), cause));
                 }
@@ -109,9 +112,9 @@ final class SeedDiagnosis {
 
     private void diagnose(ResolvedSeeds seeds, long searchedNanos) {
         logged.keySet().retainAll(seeds.bySeed().keySet());
-        Map<String, List<String>> news = new LinkedHashMap<>();
+        Map<ClusterProblem, List<String>> news = new LinkedHashMap<>();
         for (Map.Entry<String, List<IpAddress>> seed : seeds.bySeed().entrySet()) {
-            Optional<String> cause = seed.getValue().isEmpty()
+            Optional<ClusterProblem> cause = seed.getValue().isEmpty()
                     ? afterPatience(searchedNanos, NAME_UNKNOWN)
                     : cause(best(seed.getValue()), searchedNanos, role == Role.LOAD_BALANCER);
             if (cause.isPresent() && !cause.get().equals(logged.put(seed.getKey(), cause.get()))) {
@@ -119,15 +122,16 @@ final class SeedDiagnosis {
             }
         }
         news.forEach((cause, at) -> {
-            String message = notFound(at, cause) + "; still trying";
-            LOG.warn(message);
-            trouble.accept(message);
+            ClusterProblem problem = notFound(at, cause);
+            LOG.warn("{}; still trying", problem);
+            trouble.accept(problem);
         });
     }
 
-    private String notFound(List<String> seeds, String cause) {
-        return "the cluster '" + clusterName + "' was not found at the seed" + (seeds.size() == 1 ? " " : "s ")
-                + String.join(", ", seeds) + ": " + cause;
+    private ClusterProblem notFound(List<String> seeds, ClusterProblem cause) {
+        String message = "the cluster '" + clusterName + "' was not found at the seed"
+                + (seeds.size() == 1 ? " " : "s ") + String.join(", ", seeds) + ": " + cause.message();
+        return cause.kind().of(message, cause.hint());
     }
 
     private DialResult resultOf(IpAddress address) {
@@ -150,7 +154,7 @@ final class SeedDiagnosis {
     }
 
     /** @param wouldFound whether to say so if the result keeps this member from founding a cluster */
-    private Optional<String> cause(DialResult found, long searchedNanos, boolean wouldFound) {
+    private Optional<ClusterProblem> cause(DialResult found, long searchedNanos, boolean wouldFound) {
         String detail = found.detail();
         String founding = wouldFound && found.outcome().forbidsFounding()
                 ? "; this load balancer will not start a second cluster"
@@ -160,40 +164,55 @@ final class SeedDiagnosis {
             case CONNECTION_REFUSED ->
                 afterPatience(
                         searchedNanos,
-                        "connection refused; check that a load balancer runs there, and that this is its cluster port");
+                        Kind.SEED_UNREACHABLE.of(
+                                "connection refused",
+                                "check that a load balancer runs there, and that this is its cluster port"));
             case CONNECTED, NO_ANSWER -> afterPatience(searchedNanos, SILENT);
             case ITSELF ->
                 role == Role.LOAD_BALANCER
                         ? Optional.empty()
                         : afterPatience(
                                 searchedNanos,
-                                "the address belongs to this backend itself; use the address and cluster port of a load balancer");
+                                Kind.SEED_UNREACHABLE.of(
+                                        "the address belongs to this backend itself",
+                                        "use the address and cluster port of a load balancer"));
             case NOT_A_MEMBER ->
                 afterPatience(
                         searchedNanos,
-                        "the service at that address is not a cluster member; check the address and the port");
+                        Kind.SEED_UNREACHABLE.of(
+                                "the service at that address is not a cluster member",
+                                "check the address and the port"));
             case OTHER_CLUSTER ->
-                Optional.of("the cluster there is called '" + detail + "'; set the same cluster-name on both members");
+                Optional.of(Kind.SEED_INCOMPATIBLE.of(
+                        "the cluster there is called '" + detail + "'", "set the same cluster-name on both members"));
             case OTHER_VERSION ->
-                Optional.of("it uses another version of the cluster protocol (" + detail + ", while this member uses "
-                        + versions + "); update the older of the two" + founding);
+                Optional.of(Kind.SEED_INCOMPATIBLE.of(
+                        "it uses another version of the cluster protocol (" + detail + ", while this member uses "
+                                + versions + ")",
+                        "update the older of the two" + founding));
             case SECRET_WANTED ->
-                Optional.of("the cluster there has a cluster-secret and this member has none; " + invite() + founding);
+                Optional.of(Kind.JOIN_REFUSED.of(
+                        "the cluster there has a cluster-secret and this member has none", invite() + founding));
             case NO_SECRET ->
-                Optional.of("the cluster there has no cluster-secret and this member has one; set the same"
-                        + " cluster-secret on all members" + founding);
+                Optional.of(Kind.JOIN_REFUSED.of(
+                        "the cluster there has no cluster-secret and this member has one",
+                        "set the same" + " cluster-secret on all members" + founding));
             case OTHER_SECRET ->
-                Optional.of("a member with another cluster-secret answers there; set the same cluster-secret on all"
-                        + " members, or " + invite() + founding);
+                Optional.of(Kind.JOIN_REFUSED.of(
+                        "a member with another cluster-secret answers there",
+                        "set the same cluster-secret on all" + " members, or " + invite() + founding));
             case TOKEN_EXPIRED ->
-                Optional.of("the join-token of this member has expired" + (detail.isEmpty() ? "" : " (" + detail + ")")
-                        + "; run 'scrimp token create' on a load balancer to get a new token");
-            case REVOKED -> Optional.of("this machine or its token was revoked; " + invite() + founding);
-            case NOT_GRANTED -> Optional.of("it refused this member: " + detail + founding);
+                Optional.of(Kind.JOIN_REFUSED.of(
+                        "the join-token of this member has expired" + (detail.isEmpty() ? "" : " (" + detail + ")"),
+                        "run 'scrimp token create' on a load balancer to get a new token"));
+            case REVOKED ->
+                Optional.of(Kind.JOIN_REFUSED.of("this machine or its token was revoked", invite() + founding));
+            case NOT_GRANTED -> Optional.of(Kind.JOIN_REFUSED.of("it refused this member: " + detail + founding));
             case MEMBER ->
                 searchedNanos < NO_CLUSTER_NANOS
                         ? Optional.empty()
-                        : Optional.of("the member at that address has not joined a cluster either; see its log");
+                        : Optional.of(Kind.JOIN_PENDING.of(
+                                "the member at that address has not joined a cluster either", "see its log"));
         };
     }
 
@@ -202,7 +221,7 @@ final class SeedDiagnosis {
                 + "' on a load balancer, then run the printed command on this machine";
     }
 
-    private static Optional<String> afterPatience(long searchedNanos, String cause) {
+    private static Optional<ClusterProblem> afterPatience(long searchedNanos, ClusterProblem cause) {
         return searchedNanos < PATIENCE_NANOS ? Optional.empty() : Optional.of(cause);
     }
 }

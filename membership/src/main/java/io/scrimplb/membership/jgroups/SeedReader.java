@@ -1,5 +1,6 @@
 package io.scrimplb.membership.jgroups;
 
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedCorruptException;
 import io.scrimplb.seed.SeedException;
@@ -49,7 +50,7 @@ final class SeedReader implements AutoCloseable {
     private final long longestSearchingMillis;
     private final BooleanSupplier searching;
     private final Runnable whenRead;
-    private final Consumer<String> trouble;
+    private final Consumer<ClusterProblem> trouble;
     private final ScheduledExecutorService thread;
     private final CountDownLatch readOnce = new CountDownLatch(1);
     private volatile ResolvedSeeds current = ResolvedSeeds.NONE;
@@ -73,7 +74,7 @@ final class SeedReader implements AutoCloseable {
             long longestSearchingMillis,
             BooleanSupplier searching,
             Runnable whenRead,
-            Consumer<String> trouble) {
+            Consumer<ClusterProblem> trouble) {
         this.provider = provider;
         this.overwritten = overwritten;
         this.longestSearchingMillis = longestSearchingMillis;
@@ -171,9 +172,9 @@ final class SeedReader implements AutoCloseable {
     private void failed(String why) {
         if (!failing && !thread.isShutdown()) {
             failing = true;
-            String message = "the seeds cannot be read, trying again: " + why;
-            LOG.warn(message);
-            trouble.accept(message);
+            var problem = ClusterProblem.Kind.SEED_SOURCE_FAILED.of("the seeds cannot be read, trying again: " + why);
+            LOG.warn("{}", problem);
+            trouble.accept(problem);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.membership.transport;
 
+import io.scrimplb.membership.ClusterProblem;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -137,8 +138,8 @@ final class BlackHoleDetector {
     private final Set<InetAddress> reported = new HashSet<>();
 
     /** Messages for the operator about these connections, one for each remote address and only once. */
-    List<String> check(List<Suspect> suspects) {
-        List<String> messages = new ArrayList<>();
+    List<ClusterProblem> check(List<Suspect> suspects) {
+        List<ClusterProblem> messages = new ArrayList<>();
         List<Suspect> unreported = suspects.stream()
                 .filter(suspect -> !reported.contains(suspect.remote().getAddress()))
                 .toList();
@@ -153,7 +154,7 @@ final class BlackHoleDetector {
             if (stuck
                     && reported.size() < MAX_REPORTED
                     && reported.add(suspect.remote().getAddress())) {
-                messages.add(message(suspect));
+                messages.add(problem(suspect));
             }
         }
         return messages;
@@ -174,11 +175,12 @@ final class BlackHoleDetector {
         return queues;
     }
 
-    private static String message(Suspect suspect) {
-        return "large packets to " + suspect.remote().getAddress().getHostAddress()
-                + " are being dropped: lower the MTU of "
-                + networkInterface(suspect.local().getAddress()) + " to " + SAFE_MTU
-                + ", or allow ICMP 'fragmentation needed' in the firewalls on the path";
+    private static ClusterProblem problem(Suspect suspect) {
+        return ClusterProblem.Kind.PACKETS_LOST.of(
+                "large packets to " + suspect.remote().getAddress().getHostAddress() + " are being dropped",
+                "lower the MTU of "
+                        + networkInterface(suspect.local().getAddress()) + " to " + SAFE_MTU
+                        + ", or allow ICMP 'fragmentation needed' in the firewalls on the path");
     }
 
     private static String networkInterface(InetAddress local) {

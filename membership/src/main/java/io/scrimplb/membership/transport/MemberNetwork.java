@@ -5,6 +5,7 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.scrimplb.membership.BrokenLink;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.MembershipException;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
@@ -249,7 +250,7 @@ public final class MemberNetwork implements AutoCloseable {
     }
 
     /** Sets who gets messages about network faults that the operator has to fix; one line each. */
-    public void onTrouble(Consumer<String> next) {
+    public void onTrouble(Consumer<ClusterProblem> next) {
         watch.onTrouble(next);
     }
 

@@ -1,6 +1,7 @@
 package io.scrimplb.membership.transport;
 
 import io.netty.channel.EventLoop;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.seed.address.HostAddresses;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -39,7 +40,7 @@ final class NetworkWatch implements AutoCloseable {
         created.setDaemon(true);
         return created;
     });
-    private volatile Consumer<String> trouble = message -> {};
+    private volatile Consumer<ClusterProblem> trouble = message -> {};
 
     // Only for the event loop.
     private Set<InetAddress> checked = Set.of();
@@ -116,7 +117,7 @@ final class NetworkWatch implements AutoCloseable {
     }
 
     /** Sets who gets the messages for the operator. */
-    void onTrouble(Consumer<String> next) {
+    void onTrouble(Consumer<ClusterProblem> next) {
         trouble = next;
     }
 
@@ -131,8 +132,10 @@ final class NetworkWatch implements AutoCloseable {
             }
             for (InetAddress gone : listening.check(listenAddresses)) {
                 report(
-                        "this host lost the address " + gone.getHostAddress()
-                                + ", to which the cluster port is bound, so other members cannot connect: restore the address, or restart this load balancer if it does not switch to another address automatically");
+                        ClusterProblem.Kind.ADDRESS_LOST.of(
+                                "this host lost the address " + gone.getHostAddress()
+                                        + ", to which the cluster port is bound, so other members cannot connect",
+                                "restore the address, or restart this load balancer if it does not switch to another address automatically"));
             }
 
             blackHoles.check(suspects).forEach(this::report);
@@ -147,9 +150,9 @@ final class NetworkWatch implements AutoCloseable {
         }
     }
 
-    private void report(String message) {
-        LOG.warn("{}", message);
-        trouble.accept(message);
+    private void report(ClusterProblem problem) {
+        LOG.warn("{}", problem);
+        trouble.accept(problem);
     }
 
     @Override

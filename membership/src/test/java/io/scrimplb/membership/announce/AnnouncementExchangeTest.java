@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.Member;
@@ -361,8 +362,8 @@ class AnnouncementExchangeTest {
             }
 
             @Override
-            public void problemFound(String message) {
-                troubles.add(message);
+            public void problemFound(ClusterProblem problem) {
+                troubles.add(problem.toString());
             }
         };
         AnnouncementExchange exchange = new AnnouncementExchange(

@@ -161,7 +161,7 @@ class MisconfigurationTest extends ClusterTest {
                         "the cluster 'test' was not found at the seed 127.0.0.1:"
                                 + first.membership().view().self().address().getPort()
                                 + ": a member with another cluster-secret answers there; set the same cluster-secret on all"
-                                + " members, or run 'scrimp invite --role lb' on a load balancer, then run the printed command on this machine; this load balancer will not start a second cluster; still trying");
+                                + " members, or run 'scrimp invite --role lb' on a load balancer, then run the printed command on this machine; this load balancer will not start a second cluster");
         assertThat(log.lines("starting without the cluster 'test'")).hasSize(1);
 
         first.membership().close();

@@ -2,6 +2,7 @@ package io.scrimplb.membership.jgroups;
 
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Member;
@@ -71,8 +72,8 @@ final class RecordedEvents implements MembershipEvents {
     }
 
     @Override
-    public void problemFound(String message) {
-        troubles.add(message);
+    public void problemFound(ClusterProblem problem) {
+        troubles.add(problem.toString());
     }
 
     long suspicionsSeen() {

@@ -2,6 +2,7 @@ package io.scrimplb.membership.jgroups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.DialResult;
 import io.scrimplb.membership.transport.DialResult.Outcome;
@@ -55,7 +56,8 @@ class SeedDiagnosisTest {
 
     @Test
     void seedsThatWereNeverReadMayLeadToAMember() {
-        assertThat(diagnosis().whyIsolated(ResolvedSeeds.NONE).orElseThrow()).contains("have not been read");
+        assertThat(diagnosis().whyIsolated(ResolvedSeeds.NONE).orElseThrow().message())
+                .contains("have not been read");
     }
 
     /** One seed, with an address for each outcome. */
@@ -63,7 +65,9 @@ class SeedDiagnosisTest {
         List<IpAddress> addresses = IntStream.range(0, outcomes.length)
                 .mapToObj(port -> new IpAddress(InetAddress.getLoopbackAddress(), port))
                 .toList();
-        return diagnosis(outcomes).whyIsolated(new ResolvedSeeds(true, Map.of("lb.test:9999", addresses)));
+        return diagnosis(outcomes)
+                .whyIsolated(new ResolvedSeeds(true, Map.of("lb.test:9999", addresses)))
+                .map(ClusterProblem::toString);
     }
 
     private static SeedDiagnosis diagnosis(Outcome... byPort) {

@@ -5,6 +5,7 @@ import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.BrokenLink;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Inquiry;
@@ -209,7 +210,7 @@ public final class MovingMembership implements Membership {
     }
 
     @Override
-    public Optional<String> whyIsolated() {
+    public Optional<ClusterProblem> whyIsolated() {
         return current.whyIsolated();
     }
 

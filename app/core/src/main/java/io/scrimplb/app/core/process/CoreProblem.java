@@ -146,8 +146,17 @@ public enum CoreProblem implements ProblemCode {
             "The link between {member} and {other} is broken. Another member relays their cluster messages,"
                     + " but no requests.",
             "Check the firewalls and routes between these addresses, in both directions.")),
-    CLUSTER_NOT_FOUND(warning("cluster", "{machine} cannot find its cluster", "{reason}.", "")),
-    CLUSTER_TROUBLE(warning("cluster", "The cluster has a problem on {machine}", "{reason}.", "")),
+    SEED_SOURCE_FAILED(warning("cluster", "{machine} cannot read its seeds", "{diagnosis}", "{advice}")),
+    SEED_UNREACHABLE(warning("cluster", "{machine} cannot reach its cluster", "{diagnosis}", "{advice}")),
+    SEED_INCOMPATIBLE(warning("cluster", "{machine} has found an incompatible cluster", "{diagnosis}", "{advice}")),
+    JOIN_REFUSED(warning("cluster", "{machine} is not admitted to the cluster", "{diagnosis}", "{advice}")),
+    JOIN_PENDING(warning("cluster", "{machine} has not joined its cluster yet", "{diagnosis}", "{advice}")),
+    CLUSTER_ADDRESS_LOST(warning("cluster", "{machine} has lost its cluster address", "{diagnosis}", "{advice}")),
+    CLUSTER_PACKETS_LOST(warning("cluster", "Large packets from {machine} are being lost", "{diagnosis}", "{advice}")),
+    TOO_MANY_BACKENDS(warning("cluster", "{machine} has too many backends", "{diagnosis}", "{advice}")),
+    ANNOUNCEMENT_INCOMPLETE(
+            warning("cluster", "{machine} left out part of an announcement", "{diagnosis}", "{advice}")),
+    CLUSTER_MESSAGE_INVALID(warning("cluster", "{machine} received an invalid message", "{diagnosis}", "{advice}")),
     ANNOUNCEMENT_REFUSED(warning("load balancer", "The load balancer {name} reports a problem", "{report}", ""));
 
     private final Definition definition;

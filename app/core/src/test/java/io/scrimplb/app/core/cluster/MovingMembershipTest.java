@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Inquiry;
@@ -73,7 +74,7 @@ class MovingMembershipTest {
         }
 
         @Override
-        public Optional<String> whyIsolated() {
+        public Optional<ClusterProblem> whyIsolated() {
             return Optional.empty();
         }
 

@@ -1,10 +1,12 @@
 package io.scrimplb.app.fleet.tree;
 
+import io.scrimplb.app.core.cluster.ClusterProblems;
 import io.scrimplb.app.core.cluster.RefusalReports;
-import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
@@ -50,13 +52,13 @@ final class ParentProblems {
                 .forEach(problem -> log.warn("{}", problem.sentence()));
     }
 
-    synchronized void problemFound(String message) {
-        fromCluster.report(CoreProblem.CLUSTER_TROUBLE.about("of the parents", message));
+    synchronized void problemFound(ClusterProblem problem) {
+        fromCluster.report(ClusterProblems.toProblem(problem).withSubject(new Subject("cluster", "of the parents")));
     }
 
     /** Takes the reason why no parent is found. */
-    synchronized void notFound(String message) {
-        missing = missing.map(known -> known.withCause(CoreProblem.CLUSTER_NOT_FOUND.of(message)));
+    synchronized void notFound(ClusterProblem problem) {
+        missing = missing.map(known -> known.withCause(ClusterProblems.toProblem(problem)));
     }
 
     synchronized List<Problem> list() {

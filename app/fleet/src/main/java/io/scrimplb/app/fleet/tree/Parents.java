@@ -22,6 +22,7 @@ import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.tunnel.OutboundTunnels;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Member;
@@ -365,13 +366,13 @@ public final class Parents implements Feature {
         }
 
         @Override
-        public void problemFound(String message) {
-            problems.problemFound(message);
+        public void problemFound(ClusterProblem problem) {
+            problems.problemFound(problem);
         }
 
         @Override
-        public void notFound(String message) {
-            problems.notFound(message);
+        public void notFound(ClusterProblem problem) {
+            problems.notFound(problem);
         }
     }
 }

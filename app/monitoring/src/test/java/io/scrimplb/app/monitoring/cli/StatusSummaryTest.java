@@ -2,6 +2,7 @@ package io.scrimplb.app.monitoring.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
@@ -191,4 +192,11 @@ class StatusSummaryTest {
         assertThat(viewOf(backend).displayName(backend)).isEqualTo("vps");
         assertThat(viewOf(backend, namesake).displayName(namesake)).isEqualTo("vps-0a1b2c3d");
     }
+
+    @Test void aWarningIsNotShownAsAnOutage() {
+ Problem warning = TestProblems.of(Subject.application("git"), "Port 2222 is open.").withSeverity(Problem.Severity.WARNING);
+ Status fleet = fleet(List.of(app("git", 1, "")), ProblemEntry.of(warning));
+
+ assertThat(StatusSummary.sentence(fleet)).startsWith("Warning: git");
+ assertThat(StatusSummary.state(fleet, fleet.applications().get(0))).isEqualTo("needs attention"); }
 }

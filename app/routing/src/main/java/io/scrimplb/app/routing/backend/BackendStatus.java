@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing.backend;
 
 import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.cluster.ClusterProblems;
 import io.scrimplb.app.core.cluster.RefusalReports;
-import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Version;
@@ -16,6 +16,7 @@ import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MembershipEvents;
@@ -54,14 +55,14 @@ final class BackendStatus implements MembershipEvents {
     }
 
     @Override
-    public void problemFound(String message) {
-        fromCluster.report(CoreProblem.CLUSTER_TROUBLE.of(message));
+    public void problemFound(ClusterProblem problem) {
+        fromCluster.report(ClusterProblems.toProblem(problem));
     }
 
     /** Adds a reason why no load balancer is found. */
     @Override
-    public void notFound(String message) {
-        searching.report(CoreProblem.CLUSTER_NOT_FOUND.of(message));
+    public void notFound(ClusterProblem problem) {
+        searching.report(ClusterProblems.toProblem(problem));
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.balancer;
 
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.MembershipEvents;
 import java.time.Clock;
@@ -31,7 +32,7 @@ public final class Readiness implements MembershipEvents, Feature {
     private static final Logger log = LoggerFactory.getLogger(Readiness.class);
 
     private final BooleanSupplier inNoCluster;
-    private final Supplier<Optional<String>> isolation;
+    private final Supplier<Optional<ClusterProblem>> isolation;
     private final BooleanSupplier answered;
     private final BooleanSupplier serves;
     private final Supplier<List<String>> certificates;
@@ -60,7 +61,7 @@ public final class Readiness implements MembershipEvents, Feature {
      */
     Readiness(
             BooleanSupplier inNoCluster,
-            Supplier<Optional<String>> isolation,
+            Supplier<Optional<ClusterProblem>> isolation,
             BooleanSupplier answered,
             BooleanSupplier serves,
             Supplier<List<String>> certificates,
@@ -133,7 +134,7 @@ public final class Readiness implements MembershipEvents, Feature {
     }
 
     /** Why it is alone without announced applications, also after it has stopped waiting. Empty while it starts or drains. */
-    Optional<String> whyIsolated() {
+    Optional<ClusterProblem> whyIsolated() {
         return started && !draining ? isolation.get() : Optional.empty();
     }
 
@@ -152,7 +153,7 @@ public final class Readiness implements MembershipEvents, Feature {
         }
         // Before the next check, which passes in a cluster without backends.
         boolean waits = !settled && nanoTime.getAsLong() - startedNanos <= limit(ISOLATION_NANOS);
-        Optional<String> isolated = waits ? isolation.get() : Optional.empty();
+        Optional<ClusterProblem> isolated = waits ? isolation.get() : Optional.empty();
         if (isolated.isPresent()) {
             return List.of("no announced application is known, and " + isolated.get());
         }

@@ -12,6 +12,7 @@ import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.app.routing.registry.StaticBackend;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
@@ -129,7 +130,7 @@ public final class Routing implements Feature {
         return control.status().settled();
     }
 
-    private Optional<String> isolation() {
+    private Optional<ClusterProblem> isolation() {
         // Asks the registry, not the view: after a merge, the registry stays settled until it sees the new members.
         boolean alone = control.status().registry().members().size() <= 1;
         return alone && needsCluster() ? cluster.membership().flatMap(Membership::whyIsolated) : Optional.empty();

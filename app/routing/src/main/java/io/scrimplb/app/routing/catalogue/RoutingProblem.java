@@ -280,7 +280,7 @@ public enum RoutingProblem implements ProblemCode {
     BALANCER_ISOLATED(error(
             "seeds",
             "{machine} cannot find its cluster",
-            "This load balancer is alone and knows no announced application: {reason}.",
+            "This load balancer is alone and knows no announced application.",
             "")),
     CLUSTER_OPEN(error(
                     "cluster-secret",

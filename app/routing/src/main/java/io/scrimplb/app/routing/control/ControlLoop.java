@@ -11,6 +11,7 @@ import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
@@ -173,14 +174,14 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     }
 
     @Override
-    public void problemFound(String message) {
-        mailbox.problemFound(message);
+    public void problemFound(ClusterProblem problem) {
+        mailbox.problemFound(problem);
     }
 
     @Override
-    public void notFound(String message) {
+    public void notFound(ClusterProblem problem) {
         mailbox.post(new Mailbox.RegistryEvent(known -> {
-            problemTracker.notFound(message, clock.instant());
+            problemTracker.notFound(problem, clock.instant());
             return true;
         }));
     }
@@ -372,8 +373,8 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
             if (event instanceof Mailbox.MaterialEvent certificates) {
                 return registry.material(certificates.material());
             }
-            if (event instanceof Mailbox.ClusterProblemEvent problem) {
-                problemTracker.fromCluster(problem.message(), clock.instant());
+            if (event instanceof Mailbox.ClusterProblemEvent found) {
+                problemTracker.fromCluster(found.problem(), clock.instant());
             }
             return false;
         } catch (RuntimeException | Error e) {

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.control;
 import io.scrimplb.app.core.certificates.TlsMaterial;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
@@ -30,7 +31,7 @@ final class Mailbox {
 
     record MaterialEvent(TlsMaterial material) implements Event {}
 
-    record ClusterProblemEvent(String message) implements Event {}
+    record ClusterProblemEvent(ClusterProblem problem) implements Event {}
 
     static final class AnnouncementEvent implements Event {
         final Member member;
@@ -90,11 +91,11 @@ final class Mailbox {
         }
     }
 
-    void problemFound(String message) {
+    void problemFound(ClusterProblem problem) {
         synchronized (lock) {
             if (clusterProblems < MAX_CLUSTER_PROBLEMS) {
                 clusterProblems++;
-                post(new ClusterProblemEvent(message));
+                post(new ClusterProblemEvent(problem));
             }
         }
     }

@@ -1,11 +1,12 @@
 package io.scrimplb.app.routing.control;
 
-import io.scrimplb.app.core.process.CoreProblem;
+import io.scrimplb.app.core.cluster.ClusterProblems;
 import io.scrimplb.app.core.process.LogLimiter;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.proxy.spec.SpecProblem;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -35,13 +36,13 @@ final class ProblemTracker {
     }
 
     /** Adds a problem of the cluster. The membership has logged it. */
-    void fromCluster(String message, Instant now) {
-        fromCluster.report(CoreProblem.CLUSTER_TROUBLE.of(message).withSince(now));
+    void fromCluster(ClusterProblem problem, Instant now) {
+        fromCluster.report(ClusterProblems.toProblem(problem).withSince(now));
     }
 
     /** The same for a seed at which the cluster is not found. */
-    void notFound(String message, Instant now) {
-        notFound.report(CoreProblem.CLUSTER_NOT_FOUND.of(message).withSince(now));
+    void notFound(ClusterProblem problem, Instant now) {
+        notFound.report(ClusterProblems.toProblem(problem).withSince(now));
     }
 
     /** Another load balancer has joined, which ends the problems with seeds. */

@@ -7,6 +7,7 @@ import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.tunnel.PathChoice.Answer;
 import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
@@ -110,13 +111,13 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
     }
 
     @Override
-    public void problemFound(String message) {
-        next.problemFound(message);
+    public void problemFound(ClusterProblem problem) {
+        next.problemFound(problem);
     }
 
     @Override
-    public void notFound(String message) {
-        next.notFound(message);
+    public void notFound(ClusterProblem problem) {
+        next.notFound(problem);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.PortRange;
@@ -38,25 +39,27 @@ class BackendStatusTest {
     void problemsOfTheClusterAreShown() {
         BackendStatus status = new BackendStatus(() -> Announcement.NONE, true, Claims.UNLIMITED);
 
-        status.problemFound("the seed 203.0.113.7:9999 belongs to a cluster with another secret");
+        status.problemFound(ClusterProblem.Kind.JOIN_REFUSED.of(
+                "the seed 203.0.113.7:9999 belongs to a cluster with another secret"));
 
         assertThat(status.adminStatus(seeing(SELF), List.of()).problems())
                 .extracting(Problem::object, Problem::message)
                 .containsExactly(
-                        tuple("cluster", "the seed 203.0.113.7:9999 belongs to a cluster with another secret."));
+                        tuple("cluster", "The seed 203.0.113.7:9999 belongs to a cluster with another secret."));
     }
 
     @Test
     void theReasonWhyNoLoadBalancerIsFoundIsAProblemUntilOneIs() {
         BackendStatus status = new BackendStatus(() -> Announcement.NONE, true, Claims.UNLIMITED);
-        status.notFound("the cluster 'scrimp' was not found at the seed 203.0.113.7:9999");
-        status.problemFound("application blog is left out");
+        status.notFound(
+                ClusterProblem.Kind.JOIN_REFUSED.of("the cluster 'scrimp' was not found at the seed 203.0.113.7:9999"));
+        status.problemFound(ClusterProblem.Kind.JOIN_REFUSED.of("application blog is left out"));
 
         status.viewChanged(new ClusterView(SELF, List.of(SELF, member("other", Role.BACKEND)), Set.of()));
         assertThat(problems(status)).hasSize(2);
 
         status.viewChanged(new ClusterView(SELF, List.of(SELF, member("lb", Role.LOAD_BALANCER)), Set.of()));
-        assertThat(problems(status)).containsExactly("cluster: application blog is left out.");
+        assertThat(problems(status)).containsExactly("cluster: Application blog is left out.");
     }
 
     @Test

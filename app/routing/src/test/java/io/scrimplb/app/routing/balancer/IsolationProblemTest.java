@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.balancer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.testing.TestClock;
 import java.time.Instant;
 import java.util.Optional;
@@ -12,7 +13,7 @@ class IsolationProblemTest {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
     private final TestClock clock = new TestClock(START);
-    private Optional<String> why = Optional.of("no answer");
+    private Optional<ClusterProblem> why = Optional.of(ClusterProblem.Kind.SEED_UNREACHABLE.of("no answer"));
     private final IsolationProblem isolation = new IsolationProblem(() -> why, clock);
 
     private Optional<Problem> afterTheGracePeriod() {
@@ -23,12 +24,11 @@ class IsolationProblemTest {
 
     @Test
     void itKeepsItsTimeWhenTheReasonChanges() {
-        assertThat(afterTheGracePeriod().orElseThrow().message())
-                .endsWith("knows no announced application: no answer.");
+        assertThat(afterTheGracePeriod().orElseThrow().message()).startsWith("No answer. This load balancer is alone");
 
-        why = Optional.of("a member answers");
+        why = Optional.of(ClusterProblem.Kind.SEED_UNREACHABLE.of("a member answers"));
         Problem later = isolation.check().orElseThrow();
-        assertThat(later.message()).endsWith("a member answers.");
+        assertThat(later.message()).startsWith("A member answers.");
         assertThat(later.since()).isEqualTo(START);
     }
 
@@ -38,7 +38,7 @@ class IsolationProblemTest {
         why = Optional.empty();
         assertThat(isolation.check()).isEmpty();
 
-        why = Optional.of("no answer");
+        why = Optional.of(ClusterProblem.Kind.SEED_UNREACHABLE.of("no answer"));
         assertThat(afterTheGracePeriod().orElseThrow().since()).isEqualTo(START.plus(IsolationProblem.GRACE_PERIOD));
     }
 

@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.balancer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class ReadinessTest {
     private long nanos = -1_000;
     private boolean inNoCluster;
-    private Optional<String> isolation = Optional.empty();
+    private Optional<ClusterProblem> isolation = Optional.empty();
     private boolean answered;
     private boolean serves = true;
     private List<String> certificates = List.of();
@@ -118,7 +119,7 @@ class ReadinessTest {
 
     @Test
     void oneThatMayHaveMissedItsClusterWaitsForItAndThenForTheBackends() {
-        isolation = Optional.of("a seed does not answer");
+        isolation = Optional.of(ClusterProblem.Kind.SEED_UNREACHABLE.of("a seed does not answer"));
         answered = true;
         serves = false;
         readiness.start();
@@ -140,7 +141,7 @@ class ReadinessTest {
 
     @Test
     void aMissedClusterIsToldFromTheEndOfTheStartUntilTheDrain() {
-        isolation = Optional.of("a seed does not answer");
+        isolation = Optional.of(ClusterProblem.Kind.SEED_UNREACHABLE.of("a seed does not answer"));
         answered = true;
         assertThat(readiness.whyIsolated()).isEmpty();
 
@@ -182,7 +183,7 @@ class ReadinessTest {
     }
 
     private void assertIsolationEndsAfter(long limitNanos) {
-        isolation = Optional.of("a seed does not answer");
+        isolation = Optional.of(ClusterProblem.Kind.SEED_UNREACHABLE.of("a seed does not answer"));
         answered = true;
         readiness.start();
         nanos += limitNanos;
@@ -210,7 +211,7 @@ class ReadinessTest {
         answered = true;
         readiness.start();
         assertThat(readiness.notReady()).isEmpty();
-        isolation = Optional.of("a seed does not answer");
+        isolation = Optional.of(ClusterProblem.Kind.SEED_UNREACHABLE.of("a seed does not answer"));
         assertThat(readiness.notReady()).isEmpty();
     }
 

@@ -18,6 +18,7 @@ import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
@@ -159,7 +160,7 @@ class ControlLoopTest {
         loop.viewChanged(view(backend(1)));
         loop.announced(backend(1), announcement(1, http("blog")), FACTS);
 
-        loop.problemFound("a member was refused");
+        loop.problemFound(ClusterProblem.Kind.JOIN_REFUSED.of("a member was refused"));
         await().until(() -> !loop.status().problems().isEmpty());
 
         assertThat(last().routes()).isEmpty();
@@ -441,7 +442,7 @@ class ControlLoopTest {
     @Test
     void aProblemOfTheClusterIsShown() {
         start(this::record, Duration.ofMillis(20), Duration.ofSeconds(5));
-        loop.problemFound("the seed 10.0.0.9:9999 does not answer");
+        loop.problemFound(ClusterProblem.Kind.JOIN_REFUSED.of("the seed 10.0.0.9:9999 does not answer"));
         await().until(() -> loop.status().problems().stream()
                 .anyMatch(problem -> problem.message().contains("10.0.0.9")));
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
@@ -24,7 +25,7 @@ class MailboxTest {
     @Test
     void waitingAnnouncementsAreReplacedByTheLatestAndDelayNothingElse() throws Exception {
         mailbox.announced(WEB, new Announcement(1, null, List.of()), FACTS);
-        mailbox.problemFound("something");
+        mailbox.problemFound(ClusterProblem.Kind.JOIN_REFUSED.of("something"));
         assertThat(mailbox.takeOthers(0)).singleElement().isInstanceOf(Mailbox.ClusterProblemEvent.class);
         assertThat(mailbox.takeOthers(0)).isEmpty();
 

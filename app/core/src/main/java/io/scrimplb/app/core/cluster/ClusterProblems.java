@@ -1,0 +1,30 @@
+package io.scrimplb.app.core.cluster;
+
+import io.scrimplb.app.core.process.CoreProblem;
+import io.scrimplb.app.core.process.Problem;
+import io.scrimplb.membership.ClusterProblem;
+
+/** Converts the problems of the module {@code membership}, which cannot see the catalogues and words its own texts. */
+public final class ClusterProblems {
+    private ClusterProblems() {}
+
+    public static Problem toProblem(ClusterProblem problem) {
+        CoreProblem code = switch (problem.kind()) {
+            case SEED_SOURCE_FAILED -> CoreProblem.SEED_SOURCE_FAILED;
+            case SEED_UNREACHABLE -> CoreProblem.SEED_UNREACHABLE;
+            case SEED_INCOMPATIBLE -> CoreProblem.SEED_INCOMPATIBLE;
+            case JOIN_REFUSED -> CoreProblem.JOIN_REFUSED;
+            case JOIN_PENDING -> CoreProblem.JOIN_PENDING;
+            case ADDRESS_LOST -> CoreProblem.CLUSTER_ADDRESS_LOST;
+            case PACKETS_LOST -> CoreProblem.CLUSTER_PACKETS_LOST;
+            case TOO_MANY_BACKENDS -> CoreProblem.TOO_MANY_BACKENDS;
+            case ANNOUNCEMENT_INCOMPLETE -> CoreProblem.ANNOUNCEMENT_INCOMPLETE;
+            case MESSAGE_INVALID -> CoreProblem.CLUSTER_MESSAGE_INVALID;
+        };
+        return code.of(toSentence(problem.message()), toSentence(problem.hint()));
+    }
+
+    private static String toSentence(String text) {
+        return text.isEmpty() ? "" : Character.toUpperCase(text.charAt(0)) + text.substring(1) + ".";
+    }
+}

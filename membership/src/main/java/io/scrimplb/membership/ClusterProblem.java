@@ -1,0 +1,41 @@
+package io.scrimplb.membership;
+
+/**
+ * A problem with the cluster that an operator has to fix. Both texts begin in lower case and have no final period.
+ *
+ * @param message what is wrong
+ * @param hint what to do; may be empty
+ */
+public record ClusterProblem(Kind kind, String message, String hint) {
+
+    public enum Kind {
+        SEED_SOURCE_FAILED,
+        /** No member answers at a seed. */
+        SEED_UNREACHABLE,
+        /** The member at a seed has another cluster name or protocol version. */
+        SEED_INCOMPATIBLE,
+        /** The member at a seed does not accept the secret, token or credential of this member. */
+        JOIN_REFUSED,
+        /** Joining has not succeeded yet, for any other reason. */
+        JOIN_PENDING,
+        ADDRESS_LOST,
+        PACKETS_LOST,
+        TOO_MANY_BACKENDS,
+        ANNOUNCEMENT_INCOMPLETE,
+        MESSAGE_INVALID;
+
+        public ClusterProblem of(String message) {
+            return of(message, "");
+        }
+
+        public ClusterProblem of(String message, String hint) {
+            return new ClusterProblem(this, message, hint);
+        }
+    }
+
+    /** Returns the line for the log. */
+    @Override
+    public String toString() {
+        return hint.isEmpty() ? message : message + "; " + hint;
+    }
+}
