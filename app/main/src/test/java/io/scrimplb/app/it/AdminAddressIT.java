@@ -146,7 +146,8 @@ class AdminAddressIT {
                         && !admin.endpoints("inner").isEmpty());
 
         assertThat(ports).allSatisfy(port -> assertThat(ask(port)).doesNotStartWith("HTTP/1.1 200"));
-        assertThat(admin.status().path("problems").findValuesAsText("message"))
+        assertThat(admin.status().path("problems"))
+                .map(problem -> problem.path("message").asText())
                 .filteredOn(message -> message.contains("it is an admin address"))
                 .hasSize(4);
     }

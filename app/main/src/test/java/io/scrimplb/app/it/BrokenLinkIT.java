@@ -165,7 +165,8 @@ class BrokenLinkIT {
         List<String> links = new ArrayList<>();
         for (JsonNode problem : status(balancer).path("problems")) {
             if (problem.path("object").asText().equals("link")) {
-                links.add(problem.path("message").asText());
+                links.add(problem.path("message").asText() + " "
+                        + problem.path("hint").asText());
             }
         }
         return links;

@@ -125,10 +125,10 @@ public enum CoreProblem implements ProblemCode {
             .withCondition(Problem.EXPIRY)),
     BACKEND_GONE(warning(
                     "backend",
-                    "The backend on {host} is gone",
+                    "The backend on {name} is gone",
                     "It is not connected to any load balancer.",
                     "Check that the machine is running, and start its backend. If it is gone for good, run 'scrimp"
-                            + " revoke {name}'.")
+                            + " revoke {member}'.")
             .withCondition(Problem.AWAY)),
     NO_NETWORK_ADDRESS(warning(
             "address",

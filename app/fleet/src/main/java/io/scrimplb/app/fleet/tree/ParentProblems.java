@@ -58,7 +58,7 @@ final class ParentProblems {
 
     /** Takes the reason why no parent is found. */
     synchronized void notFound(ClusterProblem problem) {
-        missing = missing.map(known -> known.withCause(ClusterProblems.toProblem(problem)));
+        missing = missing.map(known -> known.withCauses(List.of(ClusterProblems.toProblem(problem))));
     }
 
     synchronized List<Problem> list() {

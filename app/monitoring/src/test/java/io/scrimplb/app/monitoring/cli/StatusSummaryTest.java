@@ -9,6 +9,7 @@ import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Condition;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
 import io.scrimplb.app.monitoring.report.Status;
+import io.scrimplb.app.routing.registry.RegistryProblem;
 import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
@@ -193,10 +194,12 @@ class StatusSummaryTest {
         assertThat(viewOf(backend, namesake).displayName(namesake)).isEqualTo("vps-0a1b2c3d");
     }
 
-    @Test void aWarningIsNotShownAsAnOutage() {
- Problem warning = TestProblems.of(Subject.application("git"), "Port 2222 is open.").withSeverity(Problem.Severity.WARNING);
- Status fleet = fleet(List.of(app("git", 1, "")), ProblemEntry.of(warning));
+    @Test
+    void aWarningIsNotShownAsAnOutage() {
+        Problem warning = RegistryProblem.PORT_OPEN_TO_ALL.about("git", 2222, "vps");
+        Status fleet = fleet(List.of(app("git", 1, "")), ProblemEntry.of(warning));
 
- assertThat(StatusSummary.sentence(fleet)).startsWith("Warning: git");
- assertThat(StatusSummary.state(fleet, fleet.applications().get(0))).isEqualTo("needs attention"); }
+        assertThat(StatusSummary.sentence(fleet)).startsWith("Warning: git").doesNotContain("database");
+        assertThat(StatusSummary.state(fleet, fleet.applications().get(0))).isEqualTo("needs attention");
+    }
 }

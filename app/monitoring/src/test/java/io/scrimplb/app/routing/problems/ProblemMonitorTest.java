@@ -486,8 +486,10 @@ final class ProblemMonitorTest {
                 Claims.UNLIMITED));
         listed.add(TestProblems.of(Subject.application("git"), "vps-backend-471e-4b138b3e"));
 
+        listed.add(RoutingProblem.TUNNEL_FROM_BACKEND_DOWN.about("vps-backend-471e"));
+
         assertThat(sentences())
-                .hasSize(2)
+                .hasSize(3)
                 .allSatisfy(text -> assertThat(text).contains("vps").doesNotContain("471e"));
     }
 }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.problems;
 
 import io.scrimplb.app.core.certificates.CertificateStatus;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.process.PortWatch;
 import io.scrimplb.app.core.process.Problem;
@@ -168,9 +169,7 @@ public final class ProblemMonitor {
                 : state.members().stream()
                         .collect(Collectors.toMap(
                                 MemberStatus::handle, ReportedProblems::displayName, (one, same) -> one));
-        // A handle changes with each restart and means nothing to people, so the name of the machine is shown instead.
-        all.replaceAll(
-                problem -> problem.on(machine).withArguments(value -> names.getOrDefault(value, labels.apply(value))));
+        all.replaceAll(problem -> withDisplayNames(problem.withMachine(machine), names));
         problems.set(all);
         List<Problem> sorted = problems.get().stream().sorted(Problem.ORDER).toList();
         return new Result(judged, sorted);
@@ -208,6 +207,20 @@ public final class ProblemMonitor {
                         && problem.isError()
                         && applications.explain(application, machine, problem))
                 || (!application.isEmpty() && problem.state().equals(Problem.DOWN));
+    }
+
+    /**
+     * Replaces handles, generated member names and internal addresses, which mean nothing to people.
+     *
+     * @param names the names of the machines, by handle
+     */
+    private Problem withDisplayNames(Problem problem, Map<String, String> names) {
+        Subject subject = problem.subject();
+        boolean aboutMember = Set.of("backend", "member", "tunnel of").contains(subject.kind())
+                && !problem.arguments().containsKey(Problem.NAME);
+        Problem named =
+                aboutMember ? problem.withArgument(Problem.NAME, ClusterIdentity.displayName(subject.name())) : problem;
+        return named.withArguments(value -> names.getOrDefault(value, labels.apply(value)));
     }
 
     private Optional<Problem> watch(

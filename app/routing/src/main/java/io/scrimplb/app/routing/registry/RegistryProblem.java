@@ -307,13 +307,13 @@ public enum RegistryProblem implements ProblemCode {
     // Backends and listeners.
     BACKEND_MISSING(warning(
                     "backend",
-                    "{name} is gone",
+                    "The backend on {name} is gone",
                     "The backend left the cluster unexpectedly. Its applications are served as long as they answer.",
                     "Start its backend process again.")
             .withCondition(Problem.AWAY)),
     BACKEND_UNREACHABLE(warning(
                     "backend",
-                    "{name} is gone",
+                    "The backend on {name} is gone",
                     "The backend left the cluster unexpectedly, and its applications cannot be reached.",
                     "Check that the machine is running, and start Scrimp there.")
             .withCondition(Problem.AWAY)),

@@ -86,7 +86,7 @@ public final class CredentialProblems implements Feature {
                         && one.role().equals(IssuedCredential.BACKEND)
                         && one.joinedBy().equals("invitation"))
                 .map(member -> CoreProblem.BACKEND_GONE
-                        .about(member.name(), ClusterIdentity.displayName(member.name()))
+                        .about(member.name(), member.name())
                         .withSince(now))
                 .toList();
     }
