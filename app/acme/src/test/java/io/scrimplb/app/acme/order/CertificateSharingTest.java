@@ -26,6 +26,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Several load balancers exchange certificates. The test sets the clock, and messages can get lost. */
 class CertificateSharingTest {
@@ -34,7 +36,7 @@ class CertificateSharingTest {
     private final SampleAuthority authority = new SampleAuthority();
     private final Map<Host, LoadBalancer> loadBalancers = new HashMap<>();
     private final SimulatedFleet fleet =
-            new SimulatedFleet(1, 3, process -> loadBalancers.put(process.host, new LoadBalancer(process)));
+            new SimulatedFleet(1, 4, process -> loadBalancers.put(process.host, new LoadBalancer(process)));
     private final List<String> texts = new ArrayList<>();
     private String authorityName = "authority";
 
@@ -221,6 +223,32 @@ class CertificateSharingTest {
         String key = Base64.getEncoder().encodeToString(certificate.key().getEncoded());
         assertThat(fresh.state.certificates().all()).hasSize(1);
         assertThat(texts).isNotEmpty().noneMatch(text -> text.contains(key) || text.contains("PRIVATE"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3})
+    void allAgreeAfterAPartitionEvenIfMessagesAreLost(long seed) {
+        fleet.random.setSeed(seed);
+        fleet.loss = 0.4;
+        fleet.partition(fleet.hosts.subList(0, 2));
+        List<LoadBalancer> all = List.of(start(), start(), start(), start());
+        pass(Duration.ofSeconds(5));
+        // Both sides order certificates for the same hosts.
+        for (int i = 0; i < 5; i++) {
+            all.get(0).issue(certificate("h" + i + ".example.com", 60 + fleet.random.nextInt(3)));
+            all.get(2).issue(certificate("h" + i + ".example.com", 60 + fleet.random.nextInt(3)));
+        }
+        pass(Duration.ofSeconds(5));
+
+        fleet.repairNetwork();
+        pass(Duration.ofMinutes(4));
+
+        for (LoadBalancer loadBalancer : all) {
+            assertThat(loadBalancer.state.certificates().all())
+                    .hasSize(5)
+                    .containsExactlyElementsOf(all.get(0).state.certificates().all());
+            assertThat(loadBalancer.state.members().awaited(now())).isEmpty();
+        }
     }
 
     @Test

@@ -9,8 +9,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
 /**
- * A replicated table in which each load balancer has one entry, its latest report about itself. A report is pushed when it changes,
- * and fetched when a peer joins and at regular intervals. Reports are neither saved nor relayed, so receiving a report proves that its sender
+ * A replicated table in which each load balancer has one entry, its latest report about itself. A report is pushed when it changes
+ * and at regular intervals, and fetched when a peer joins. Reports are neither saved nor relayed, so receiving a report proves that its sender
  * still stands by it. Except for {@link #open} and {@link #close}, the methods must be called on the worker.
  */
 public final class MemberReports<V> implements TableStorage<V> {

@@ -70,7 +70,7 @@ public final class ReplicatedTable<V> implements AutoCloseable {
      * @param isServing whether clients are being served, in which case a peer that joins is not waited for. Called on any thread
      */
     public void openWithReadiness(BooleanSupplier isServing) {
-        open(new TableExchange.Readiness(isServing, () -> !roster.unreachable().isEmpty()));
+        open(new TableExchange.Readiness(isServing, roster));
     }
 
     private void open(TableExchange.@Nullable Readiness readiness) {
@@ -139,7 +139,7 @@ public final class ReplicatedTable<V> implements AutoCloseable {
     }
 
     private CompletableFuture<Optional<String>> store(Optional<Member> sender, List<V> entries) {
-        return storage.merge(sender, entries).thenComposeAsync(merged -> storage.saved(), worker);
+        return exchange.merge(sender, entries).thenComposeAsync(merged -> storage.saved(), worker);
     }
 
     /** Completes all pending writes with the acknowledgements received so far. Close the worker first. */

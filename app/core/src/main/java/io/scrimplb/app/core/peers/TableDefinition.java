@@ -41,7 +41,7 @@ public record TableDefinition<V>(
     }
 
     /**
-     * @param interval the time between the comparisons that repair lost messages
+     * @param interval the time between the offers that repair lost messages
      * @param timeout how long to wait for each answer during a comparison. A load balancer that is catching up then
      *     stops waiting for that peer
      */

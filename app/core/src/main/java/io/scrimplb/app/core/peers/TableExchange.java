@@ -32,7 +32,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the copies of a table equal (anti-entropy; Demers et al., "Epidemic algorithms for replicated database
  * maintenance", 1987). Changes are pushed at once. Because a push can be lost, each load balancer also compares its
- * copy with that of every peer: when the peer joins, at regular intervals, and after this process was paused.
+ * copy with that of every peer: when the peer joins, after this process was paused, and when the peer offers digests
+ * that differ. Digests are offered at regular intervals, unless the table is empty.
  *
  * <p>A comparison asks for the digests of the peer's shards, and then fetches each differing shard page by page. A
  * request lists the fingerprints of the local entries in a range of keys, so that only the differing entries are sent.
@@ -83,6 +84,7 @@ final class TableExchange<V> {
     private final Peers peers;
     private final Worker worker;
     private final Topic<List<V>> pushes;
+    private final Topic<Digests> offers;
     private final Question<DigestRequest, Digests> digestQuestion;
     private final Question<PageRequest, Page<V>> pageQuestion;
     private final CompletableFuture<Boolean> firstCatchUp = new CompletableFuture<>();
@@ -109,16 +111,16 @@ final class TableExchange<V> {
     private final Set<String> silent = new HashSet<>();
     private List<Member> others = List.of();
     private boolean reportedLongEntry;
-    private Worker.@Nullable Scheduled comparisons;
+    private Worker.@Nullable Scheduled offerTimer;
     private Worker.Scheduled pauseChecks = Worker.Scheduled.NONE;
 
     /**
      * Connects a table to the readiness of its load balancer.
      *
      * @param isCaughtUp whether all shared state is up to date. If so, a peer that joins is not waited for
-     * @param hasUnreachablePeers whether load balancers outside the view may be accepting changes
+     * @param roster knows whether load balancers outside the view may be accepting changes
      */
-    record Readiness(BooleanSupplier isCaughtUp, BooleanSupplier hasUnreachablePeers) {}
+    record Readiness(BooleanSupplier isCaughtUp, Roster roster) {}
 
     TableExchange(TableDefinition<V> definition, TableStorage<V> storage, Peers peers, Worker worker) {
         this.definition = definition;
@@ -129,6 +131,7 @@ final class TableExchange<V> {
         Duration resendInterval =
                 Collections.min(List.of(definition.timing().timeout().dividedBy(ATTEMPTS), MAX_RESEND_INTERVAL));
         this.pushes = peers.topic(name, definition.codec());
+        this.offers = peers.topic(name + "-offer", Codec.of(Digests.class));
         this.digestQuestion = new Question<>(name + "-digest", Codec.of(DigestRequest.class), Codec.of(Digests.class))
                 .withResendInterval(resendInterval);
         this.pageQuestion = new Question<>(
@@ -153,7 +156,8 @@ final class TableExchange<V> {
     /** @param gate null if clients do not wait for this table after a pause */
     void open(@Nullable Readiness gate) {
         readiness = gate;
-        pushes.subscribe(worker, this::merge);
+        pushes.subscribe(worker, this::receivePush);
+        offers.subscribe(worker, this::receiveOffer);
         peers.answerLater(digestQuestion, worker, this::answerDigests);
         peers.answerLater(pageQuestion, worker, this::answerPage);
         peers.watch(Runnable::run, this::viewChanged);
@@ -168,10 +172,17 @@ final class TableExchange<V> {
         return check == null || check.test(sender);
     }
 
-    private void merge(Member sender, List<V> entries) {
+    private void receivePush(Member sender, List<V> entries) {
         if (accepts(sender)) {
-            var unused = storage.merge(Optional.of(sender), entries);
+            var unused = merge(Optional.of(sender), entries);
         }
+    }
+
+    /** Merges entries into the storage, which may then have something to offer. Must be called on the worker. */
+    CompletableFuture<?> merge(Optional<Member> sender, List<V> entries) {
+        CompletableFuture<?> inForce = storage.merge(sender, entries);
+        updateOfferTimer();
+        return inForce;
     }
 
     void push(List<V> entries) {
@@ -186,7 +197,8 @@ final class TableExchange<V> {
     }
 
     void stopReceiving() {
-        List.of(definition.name(), digestQuestion.name(), pageQuestion.name()).forEach(peers::unsubscribe);
+        List.of(pushes.name(), offers.name(), digestQuestion.name(), pageQuestion.name())
+                .forEach(peers::unsubscribe);
     }
 
     void compareNow() {
@@ -226,7 +238,7 @@ final class TableExchange<V> {
     private boolean needsPauseChecks() {
         Readiness gate = readiness;
         return gate != null
-                && (!peers.otherIds().isEmpty() || gate.hasUnreachablePeers().getAsBoolean());
+                && (!peers.otherIds().isEmpty() || !gate.roster().unreachable().isEmpty());
     }
 
     /** Runs on the cluster's thread, so that the load balancer is not ready between a view and its comparisons. */
@@ -261,12 +273,13 @@ final class TableExchange<V> {
             silent.remove(peer.id());
             stopWaitingFor(peer);
         }
-        if (comparisons != null && !view.joined().isEmpty()) {
+        if (offerTimer != null && !view.joined().isEmpty()) {
             // All peers are compared now, so the interval starts again.
-            comparisons.cancel();
-            comparisons = null;
+            offerTimer.cancel();
+            offerTimer = null;
         }
-        updateTimers();
+        updateOfferTimer();
+        updatePauseChecks();
         for (Member peer : others) {
             if (waits || view.joined().contains(peer)) {
                 new Comparison(peer).start(true);
@@ -276,13 +289,71 @@ final class TableExchange<V> {
         }
     }
 
-    private void updateTimers() {
-        if (comparisons == null && !others.isEmpty()) {
-            comparisons = worker.every(definition.timing().interval(), () -> others.forEach(this::compareWith));
-        } else if (comparisons != null && others.isEmpty()) {
-            comparisons.cancel();
-            comparisons = null;
+    private void updateOfferTimer() {
+        boolean needed = !others.isEmpty() && !storage.isDormant();
+        if (needed && offerTimer == null) {
+            offerTimer = worker.every(definition.timing().interval(), this::repair);
+        } else if (!needed && offerTimer != null) {
+            offerTimer.cancel();
+            offerTimer = null;
         }
+    }
+
+    private void repair() {
+        others.stream().filter(peer -> silent.contains(peer.id())).forEach(this::compareWith);
+        withShards(this::offer);
+        updateOfferTimer();
+    }
+
+    private void offer(List<Shard<V>> shards) {
+        if (definition.fetch() == TableDefinition.Fetch.EVERYTHING) {
+            // The peers would fetch the entries regardless of the digests.
+            shards.forEach(shard -> push(shard.entriesAfter("").toList()));
+        } else if (shards.stream().anyMatch(shard -> shard.digest() != 0)) {
+            offers.send(peers.otherIds().stream().filter(storage::isSharedWith).toList(), digestsOf(shards));
+        }
+    }
+
+    /** An offer may have been queued during a pause, so it can start a comparison but cannot replace one. */
+    private void receiveOffer(Member sender, Digests offered) {
+        withShards(local -> {
+            boolean known = definition.fetch() == TableDefinition.Fetch.NEW_DIFFERENCES
+                    ? hasFetched(sender, offered.shards())
+                    : offered.equals(digestsOf(local));
+            if (!known && others.contains(sender)) {
+                compareWith(sender);
+            }
+        });
+    }
+
+    private boolean hasFetched(Member peer, List<Long> digests) {
+        Comparison previous = completed.get(peer.id());
+        return previous != null && previous.digests.equals(digests);
+    }
+
+    private Digests digestsOf(List<Shard<V>> shards) {
+        return new Digests(shards.stream().map(Shard::digest).toList());
+    }
+
+    /** Passes the current shards to a task of the worker, which logs any failure. */
+    private void withShards(Consumer<List<Shard<V>>> task) {
+        CompletableFuture<List<Shard<V>>> shards = storage.read();
+        if (shards.isDone()) {
+            task.accept(shards.join());
+        } else {
+            var unused = shards.whenComplete((result, failure) -> worker.execute(() -> task.accept(shards.join())));
+        }
+    }
+
+    /** Returns whether the load balancers outside the view could have acknowledged a change without those in it. */
+    private boolean lacksMajority() {
+        Readiness gate = readiness;
+        return gate != null
+                && !gate.roster().hasMajority()
+                && !gate.roster().unreachable().isEmpty();
+    }
+
+    private void updatePauseChecks() {
         if (!needsPauseChecks()) {
             pauseChecks.cancel();
             pauses = null;
@@ -293,7 +364,7 @@ final class TableExchange<V> {
     }
 
     private void checkForPause() {
-        updateTimers();
+        updatePauseChecks();
         if (isStale()) {
             others.forEach(this::compareWith);
         }
@@ -327,7 +398,7 @@ final class TableExchange<V> {
         } else if (request.mutual() && others.contains(requester)) {
             compareWith(requester);
         }
-        return read(shards -> new Digests(shards.stream().map(Shard::digest).toList()));
+        return read(this::digestsOf);
     }
 
     private CompletableFuture<Page<V>> answerPage(Member requester, PageRequest request) {
@@ -414,12 +485,10 @@ final class TableExchange<V> {
         }
 
         private boolean needsShard(long digest, Shard<V> local) {
-            Comparison previous = completed.get(peer.id());
             return digest != 0
                     && switch (definition.fetch()) {
                         case DIFFERENCES -> digest != local.digest();
-                        case NEW_DIFFERENCES ->
-                            digest != local.digest() && (previous == null || !previous.digests.equals(digests));
+                        case NEW_DIFFERENCES -> digest != local.digest() && !hasFetched(peer, digests);
                         case EVERYTHING -> true;
                     };
         }
@@ -443,7 +512,7 @@ final class TableExchange<V> {
                     retryUntilTrusted();
                     return;
                 }
-                continueAfter(storage.merge(Optional.of(peer), page.entries()), merged -> {
+                continueAfter(merge(Optional.of(peer), page.entries()), merged -> {
                     if (page.last().compareTo(after) > 0) {
                         fetchPage(index, local, page.last(), page.last().equals(last));
                     } else if (--unfinishedShards == 0) {
@@ -504,7 +573,7 @@ final class TableExchange<V> {
             silent.remove(peer.id());
             PauseDetector detector = pauses;
             // Every peer has to answer after a pause, because the first one may have missed a change too.
-            if (detector != null && completed.size() == others.size()) {
+            if (detector != null && completed.size() == others.size() && !lacksMajority()) {
                 detector.caughtUpTo(completed.values().stream()
                         .mapToLong(comparison -> comparison.startMillis)
                         .min()

@@ -40,6 +40,14 @@ public interface TableStorage<V> {
         return CompletableFuture.completedFuture(Optional.empty());
     }
 
+    /**
+     * Returns whether the storage is empty, and will stay empty until the table calls {@link #merge}. The table then
+     * schedules no repairs, so that an unused feature needs no thread.
+     */
+    default boolean isDormant() {
+        return false;
+    }
+
     /** Returns whether entries may be sent to the peer with this ID. Until then, its requests are not answered. */
     default boolean isSharedWith(String peer) {
         return true;

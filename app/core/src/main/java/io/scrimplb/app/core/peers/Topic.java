@@ -37,6 +37,10 @@ public final class Topic<M> {
         this.codec = codec;
     }
 
+    String name() {
+        return name;
+    }
+
     /**
      * Begins to receive, in place of an earlier subscriber.
      *

@@ -30,7 +30,7 @@ final class TableExchangeTest {
 
     private final Map<Host, Copy> copies = new HashMap<>();
     private final SimulatedFleet fleet =
-            new SimulatedFleet(1, 2, process -> copies.put(process.host, new Copy(process)));
+            new SimulatedFleet(1, 5, process -> copies.put(process.host, new Copy(process)));
     private final Host a = fleet.hosts.get(0);
     private final Host b = fleet.hosts.get(1);
     private TableDefinition<Row> definition = TableDefinition.of("rows", Row.class, Row::key);
@@ -177,6 +177,66 @@ final class TableExchangeTest {
         fleet.run(25_000);
 
         assertThat(target.received).hasSize(times);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "DIFFERENCES, 0, 0",
+        "EVERYTHING, 0, 0",
+        "DIFFERENCES, 1, 2",
+        "NEW_DIFFERENCES, 1, 2",
+        "EVERYTHING, 1, 2"
+    })
+    void anIdleCopySendsOneMessagePerIntervalUnlessItIsEmpty(TableDefinition.Fetch fetch, int rows, int messages) {
+        definition = definition.withFetch(fetch);
+        start(a).rows.merge(rows(rows));
+        start(b);
+        fleet.run(15_000);
+        List<String> topics = new ArrayList<>();
+        fleet.network.tap(message -> topics.add(message.topic()));
+
+        fleet.run(definition.timing().interval().toMillis());
+
+        assertThat(topics).filteredOn(topic -> topic.startsWith("rows")).hasSize(messages);
+    }
+
+    @Test
+    void afterAPauseTheAnswersOfAMinorityAreNotEnough() {
+        fleet.hosts.forEach(this::start);
+        fleet.run(1_000);
+        fleet.partition(List.of(a, b));
+        copies.get(fleet.hosts.get(2)).rows.merge(rows(1));
+        a.freeze(20_000);
+
+        fleet.run(23_000);
+        assertThat(copies.get(a).table.isCaughtUp()).isFalse();
+
+        fleet.repairNetwork();
+        fleet.run(1_500);
+        assertThat(copies.get(a).table.isCaughtUp()).isTrue();
+        assertThat(copies.get(a).rows.values()).hasSize(1);
+    }
+
+    @Test
+    void digestsThatWereQueuedDuringAPauseAreNotEnough() {
+        Copy source = start(a);
+        source.rows.merge(rows(1));
+        Copy paused = start(b);
+        fleet.run(1_000);
+        // The answer to this request and the next offer both arrive during the pause.
+        paused.table.compareNow();
+        b.freeze(20_000);
+        fleet.run(15_000);
+        fleet.loss = 1;
+        source.rows.merge(rows(2));
+
+        fleet.run(7_000);
+        assertThat(paused.table.isCaughtUp()).isFalse();
+
+        fleet.loss = 0;
+        fleet.run(1_500);
+        assertThat(paused.table.isCaughtUp()).isTrue();
+        assertThat(paused.rows.values()).hasSize(2);
     }
 
     @Test

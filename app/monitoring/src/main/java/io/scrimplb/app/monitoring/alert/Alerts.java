@@ -75,6 +75,7 @@ public final class Alerts implements AutoCloseable {
 
     private final IncidentTable table = new IncidentTable();
     private Map<Webhook, WebhookQueue> queues = new HashMap<>();
+    private boolean sharedIncidents;
     private long detectionNanos;
     /** The text of the file; null until it is read. */
     private @Nullable String saved;
@@ -271,9 +272,15 @@ public final class Alerts implements AutoCloseable {
         publish();
     }
 
+    /** Reports the end of the last incident once, and then sends nothing while there are no incidents. */
     private void publish() {
         List<SharedIncident> incidents = table.shared();
-        reports.publish(incidents);
+        if (!incidents.isEmpty() || sharedIncidents) {
+            reports.publish(incidents);
+        } else {
+            reports.withdraw();
+        }
+        sharedIncidents = !incidents.isEmpty();
         save(incidents);
     }
 

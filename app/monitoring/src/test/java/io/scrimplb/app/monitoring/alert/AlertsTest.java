@@ -48,6 +48,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -174,6 +175,22 @@ class AlertsTest {
     private Request next() {
         advanceUntil(() -> !requests.isEmpty());
         return requests.remove();
+    }
+
+    @Test
+    void loadBalancersExchangeNothingAfterTheLastIncident() {
+        start(2, webhook(Format.JSON, null));
+        next();
+        recover();
+        next();
+        AtomicReference<Instant> lastMessage = new AtomicReference<>(clock.instant());
+        network.tap(message -> lastMessage.set(clock.instant()));
+
+        // An incident is remembered for five minutes, so the clock runs faster than the workers.
+        advanceUntil(() -> {
+            clock.advance(Duration.ofSeconds(2));
+            return clock.instant().isAfter(lastMessage.get().plusSeconds(120));
+        });
     }
 
     @ParameterizedTest

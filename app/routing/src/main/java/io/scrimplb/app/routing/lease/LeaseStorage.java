@@ -81,6 +81,11 @@ final class LeaseStorage implements TableStorage<LeaseEntry> {
     }
 
     @Override
+    public boolean isDormant() {
+        return table.isEmpty();
+    }
+
+    @Override
     public CompletableFuture<List<Shard<LeaseEntry>>> read() {
         expire();
         return CompletableFuture.completedFuture(definition.snapshot(table.entries()));

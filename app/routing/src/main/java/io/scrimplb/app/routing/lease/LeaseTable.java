@@ -87,6 +87,10 @@ final class LeaseTable {
         return leases.get(id);
     }
 
+    boolean isEmpty() {
+        return leases.isEmpty() && ended.isEmpty();
+    }
+
     List<LeaseEntry> entries() {
         List<LeaseEntry> entries = new ArrayList<>(leases.values());
         entries.addAll(ended.values());

@@ -2,10 +2,14 @@ package io.scrimplb.app.routing.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.ReplicatedTable;
 import io.scrimplb.app.core.peers.Replication;
+import io.scrimplb.app.core.peers.Rosters;
 import io.scrimplb.app.core.peers.SimulatedFleet;
+import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.peers.TableSimulation;
+import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.ClusterMark;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
@@ -111,6 +115,35 @@ class LeaseHistoryTest {
             served.remove(id);
             ends++;
         }
+    }
+
+    @Test
+    void nothingIsScheduledWithoutLeasesEvenIfThereArePeers() {
+        start(new Random(1), 1, 0);
+        SimulatedNetwork network = new SimulatedNetwork();
+        ManualWorker worker = new ManualWorker();
+        LeaseStorage empty = balancers.get(0).storage;
+        for (String name : List.of("a", "b")) {
+            Peers peers = new Peers();
+            new ReplicatedTable<>(empty.definition(), empty, peers, Rosters.of(peers), worker).open();
+            network.join(name, peers);
+        }
+
+        assertThat(worker.isIdleAfter(Duration.ofSeconds(1))).isTrue();
+    }
+
+    @Test
+    void theFirstLeaseIsOfferedIfItsWriteWasLost() {
+        start(new Random(1), 2, 0);
+        pass(Duration.ofMinutes(1));
+        fleet.loss = 1;
+        var unused = balancers.get(0).announce(BLOG, LENGTH);
+        pass(Duration.ofSeconds(1));
+
+        fleet.loss = 0;
+        pass(Duration.ofSeconds(11));
+
+        assertThat(balancers.get(1).served).containsExactly(BLOG.id());
     }
 
     @Test

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -106,7 +107,7 @@ final class SharedDocumentsTest {
     }
 
     @Test
-    void aBurstOfTheLargestHistoriesReachesASlowStore() {
+    void aBurstOfTheLargestHistoriesReachesASlowStoreAlthoughItsQueueOverflows() {
         a.start();
         cluster.run(5_000);
         String text = "\\\"".repeat((DocumentContent.MAX_CHARS - 14) / 2);
@@ -120,12 +121,18 @@ final class SharedDocumentsTest {
                             ""));
         }
 
+        // Pages are requested one at a time and cannot fill a queue, so other traffic is assumed to displace some
+        // chunks.
+        AtomicInteger chunks = new AtomicInteger();
+        cluster.fleet.network.lose(
+                message -> message.topic().equals("config-page-answer") && chunks.incrementAndGet() % 20 == 0);
         b.start();
         for (int i = 0; i < 40; i++) {
             b.machine.pause(499);
             cluster.run(500);
         }
 
+        assertThat(chunks).hasValueGreaterThan(40);
         assertThat(applications(b)).hasSize(SharedDocuments.FAR_BEHIND).isEqualTo(applications(a));
     }
 
