@@ -12,7 +12,7 @@ import org.jgroups.Version;
  */
 public record ProtocolVersions(int least, int greatest, String stream) {
     /** Of this program. */
-    public static final ProtocolVersions OWN = new ProtocolVersions(2, 2, Version.printVersion());
+    public static final ProtocolVersions OWN = new ProtocolVersions(3, 3, Version.printVersion());
 
     boolean compatibleWith(ProtocolVersions other) {
         return least <= other.greatest

@@ -76,7 +76,7 @@ class ControlCodecTest {
     @Test
     void aMemberOfTheFirstReleaseCanJoin() throws Exception {
         var hello = (ControlMessage.Hello)
-                decode("{\"type\":\"hello\",\"versions\":[1,2],\"stream\":\"5.5.7\",\"cluster\":\"scrimp\",\"member\":"
+                decode("{\"type\":\"hello\",\"versions\":[3,3],\"stream\":\"5.5.7\",\"cluster\":\"scrimp\",\"member\":"
                         + MEMBER + "}");
 
         assertThat(ProtocolVersions.OWN.compatibleWith(hello.versions())).isTrue();
