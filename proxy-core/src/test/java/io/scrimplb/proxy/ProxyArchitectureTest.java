@@ -5,7 +5,6 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 
 import io.scrimplb.testing.PackageTable;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** The packages of the proxy, and what they may use: Netty, but no cluster, no files and no admin address. */
@@ -44,10 +43,9 @@ final class ProxyArchitectureTest {
         PACKAGES.check();
     }
 
-    /** The exception is the only endpoint stream that the exchange creates itself. Like all of them, it reports to the exchange. */
     @Test
     void theClassesOfAnExchangeFormNoCycle() {
-        PACKAGES.checkNoClassCycles("exchange", Map.of("Exchange", "ResponderStream"));
+        PACKAGES.checkNoClassCycles("exchange");
     }
 
     @Test

@@ -18,7 +18,6 @@ import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import java.net.http.HttpClient;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -103,15 +102,8 @@ public final class PackageTable {
                 .check(classes);
     }
 
-    /**
-     * Fails if the classes of a package depend on each other in a cycle. A nested class counts as part of its top-level class.
-     */
+    /** Fails if the classes of a package depend on each other in a cycle. A nested class counts as part of its top-level class. */
     public void checkNoClassCycles(String relativeName) {
-        checkNoClassCycles(relativeName, Map.of());
-    }
-
-    /** Ignores the dependency of each key of {@code exceptions} on its value. Both are simple class names. */
-    public void checkNoClassCycles(String relativeName, Map<String, String> exceptions) {
         String name = absolute(relativeName)[0];
         SliceAssignment topLevelClasses = new SliceAssignment() {
             @Override
@@ -127,14 +119,11 @@ public final class PackageTable {
                 return "the classes of " + name;
             }
         };
-        var rule = SlicesRuleDefinition.slices()
+        SlicesRuleDefinition.slices()
                 .assignedFrom(topLevelClasses)
                 .should()
-                .beFreeOfCycles();
-        for (var exception : exceptions.entrySet()) {
-            rule = rule.ignoreDependency(name + "." + exception.getKey(), name + "." + exception.getValue());
-        }
-        rule.check(classes);
+                .beFreeOfCycles()
+                .check(classes);
     }
 
     private String[] absolute(String... names) {

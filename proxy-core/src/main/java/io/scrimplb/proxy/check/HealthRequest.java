@@ -153,6 +153,9 @@ public final class HealthRequest {
     private void report(CheckResult found) {
         if (!reported) {
             reported = true;
+            if (found.kind() == CheckResult.Kind.LATE) {
+                target.endpoint().state().blockedWorker().checkTimedOut(loop.tick());
+            }
             result.accept(found);
         }
     }

@@ -1,5 +1,8 @@
 package io.scrimplb.proxy.exchange;
 
+import java.util.function.Function;
+import io.scrimplb.proxy.filter.ParsedRequest;
+import io.scrimplb.proxy.filter.RequestInfo;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -73,8 +76,6 @@ public final class Exchange {
 
     /** Set while the request waits for a filter, for valid routes or for the {@link RequestPacer}. */
     private @Nullable HeldRequest held;
-
-    private final Consumer<RequestFilter> continuation = this::resume;
 
     /** The exchange whose response a filter is waiting for; see {@link #runningSubrequest}. */
     private @Nullable Exchange subrequest;
@@ -186,7 +187,7 @@ public final class Exchange {
 
     private void hold(HeldRequest waiting) {
         held = waiting;
-        waiting.onResume(continuation);
+        waiting.onResume(this::resume);
         request.begin(waiting.head(), true);
         charge();
         SubrequestStream question = waiting.question();
@@ -251,13 +252,7 @@ public final class Exchange {
             return;
         }
         if (responder != null) {
-            send(new ResponderStream(
-                    resources,
-                    this,
-                    responder,
-                    request,
-                    accounting.clientAddress(),
-                    from.peer().secure()));
+            send(Objects.requireNonNull(pool.responders).apply(this));
             charge();
             return;
         }
@@ -356,6 +351,15 @@ public final class Exchange {
     /** Returns the decisions about the connection to the endpoint. */
     public EndpointSearch search() {
         return search;
+    }
+
+    OutgoingRequest request() {
+        return request;
+    }
+
+    /** Copies a head together with what is known about its client. */
+    RequestInfo describe(RequestHead head) {
+        return ParsedRequest.copyOf(head, accounting.clientAddress(), client().peer().secure());
     }
 
     // ---- Finding an endpoint
@@ -994,6 +998,7 @@ public final class Exchange {
         private final Map<EndpointProtocol, Connector> connectors = new EnumMap<>(EndpointProtocol.class);
         private final ArrayDeque<Exchange> spare = new ArrayDeque<>();
         private final long maxSpare;
+        private @Nullable Function<Exchange, EndpointStream> responders;
 
         public Pool(Loop loop, ProxyContext context) {
             this.resources = new ExchangeResources(loop, context);
@@ -1009,6 +1014,11 @@ public final class Exchange {
         /** Sets how to connect to endpoints that speak a protocol. Call before the first exchange. */
         public void setConnector(EndpointProtocol protocol, Connector by) {
             connectors.put(protocol, by);
+        }
+
+        /** Sets how to open the stream for a request that a {@link Responder} answers. Call before the first exchange. */
+        public void setResponders(Function<Exchange, EndpointStream> open) {
+            responders = open;
         }
 
         private Connector connector(EndpointProtocol protocol) {

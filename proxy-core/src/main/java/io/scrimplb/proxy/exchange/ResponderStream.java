@@ -4,7 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.proxy.endpoint.EndpointState;
-import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.http.HeadBuffer;
@@ -18,7 +17,6 @@ import io.scrimplb.proxy.http.TrailerFields;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.transport.HostSilence;
 import io.scrimplb.proxy.transport.TightAllocator;
-import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -31,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Makes a {@link Responder} the endpoint of an exchange. Like a socket, it never answers while the exchange calls it: the responder runs in
  * turns, each of which is a task of the event loop.
  */
-final class ResponderStream implements EndpointStream {
+public final class ResponderStream implements EndpointStream {
     /** Bytes of the request that may wait for the responder before the client is slowed down. */
     private static final int MAX_UNREAD_BYTES = 64 * 1024;
 
@@ -68,24 +66,19 @@ final class ResponderStream implements EndpointStream {
     private boolean scheduled;
     private long turnBytes;
 
-    /** @param request its head is read back, so that the responder sees no header that an endpoint would not */
-    ResponderStream(
-            ExchangeResources resources,
-            Exchange exchange,
-            Responder responder,
-            OutgoingRequest request,
-            InetAddress client,
-            boolean secure) {
+    public ResponderStream(ExchangeResources resources, Exchange exchange) {
         this.resources = resources;
         this.exchange = exchange;
-        this.responder = responder;
+        this.responder = Objects.requireNonNull(exchange.facts().responder);
+        // The outgoing head is parsed again, so that the responder sees the same headers as an endpoint would.
+        OutgoingRequest request = exchange.request();
         RequestHead head = new RequestHead();
         int length = request.headLength();
         LocalReply fault = head.parse(request.first().array(), length, new LimitSpec(length, Integer.MAX_VALUE, 1));
         if (fault != null) {
             throw new IllegalStateException(fault.message());
         }
-        info = ParsedRequest.copyOf(head, client, secure);
+        info = exchange.describe(head);
         infoBytes = 2L * length + (long) HEADER_FOOTPRINT * head.lines.count;
         continueDue = head.expectsContinue;
     }

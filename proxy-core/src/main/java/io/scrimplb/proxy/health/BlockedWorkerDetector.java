@@ -41,19 +41,32 @@ public final class BlockedWorkerDetector {
 
     private volatile Relief relief = Relief.NONE;
     private volatile boolean concurrent;
+    private volatile boolean checkTimedOut;
     private volatile int remainingCloses;
     private volatile int nextPenalty;
 
     /** A new connection still has no response. */
     public void waiting(long nowNanos) {
         waitingNanos = nowNanos;
+        checkTimedOut = false;
+    }
+
+    /**
+     * Records that a health check has timed out. If another connection was holding a worker, the longest penalty applies immediately,
+     * because further timeouts would make the endpoint unhealthy. A sweep may find that connection only after this call.
+     */
+    public void checkTimedOut(long nowNanos) {
+        checkTimedOut = true;
+        if (mayLackWorkers(nowNanos)) {
+            remainingCloses = MAX_PENALTY;
+        }
     }
 
     /** Records that the response has arrived on a connection that was reported as {@link #waiting}. */
     public void waitEnded() {
         if (relief == Relief.GRANTED) {
             int penalty = nextPenalty;
-            remainingCloses = penalty;
+            remainingCloses = Math.max(remainingCloses, penalty);
             nextPenalty = Math.min(MAX_PENALTY, Math.max(1, penalty) * PENALTY_FACTOR);
         }
         relief = Relief.NONE;
@@ -90,6 +103,9 @@ public final class BlockedWorkerDetector {
         }
         suspectedNanos = nowNanos;
         relief = Relief.GRANTED;
+        if (checkTimedOut) {
+            remainingCloses = MAX_PENALTY;
+        }
         return true;
     }
 

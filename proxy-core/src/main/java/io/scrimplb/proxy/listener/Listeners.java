@@ -120,7 +120,7 @@ public final class Listeners {
                     ? openUdp(spec.address(), newUdpPort(handle))
                     : openTcp(spec, handle);
         } catch (IOException e) {
-            return bindFailure(spec.name(), spec instanceof UdpListenerSpec, spec.address(), e);
+            return bindFailure(spec.name(), (spec instanceof UdpListenerSpec ? "UDP port " : "port ") + text(spec.address()), e);
         }
         Bound opened = new Bound(spec, handle, sockets);
         if (handle.forParents()) {
@@ -195,7 +195,7 @@ public final class Listeners {
                     tcp.handle.http3(true);
                     log.info("listening on {}/udp for HTTP/3", text(address));
                 } catch (IOException e) {
-                    problems.add(bindFailure(name, true, address, e));
+                    problems.add(bindFailure(name, "UDP port " + text(address) + " for HTTP/3", e));
                 }
             }
         }
@@ -401,7 +401,7 @@ public final class Listeners {
         return Map.copyOf(addresses);
     }
 
-    private static SpecProblem bindFailure(String listener, boolean udp, InetSocketAddress address, IOException cause) {
+    private static SpecProblem bindFailure(String listener, String port, IOException cause) {
         String error = String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT);
         SpecProblem.Reason reason = SpecProblem.Reason.PORT_NOT_BOUND;
         String what = " cannot be bound: " + cause.getMessage();
@@ -413,7 +413,7 @@ public final class Listeners {
             what = " is taken by another program";
         }
         return new SpecProblem(
-                SpecProblem.Kind.LISTENER, listener, (udp ? "UDP port " : "port ") + text(address) + what, reason);
+                SpecProblem.Kind.LISTENER, listener, port + what, reason);
     }
 
     private static String text(InetSocketAddress address) {

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.listener;
 
+import io.scrimplb.proxy.exchange.ResponderStream;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.h1.H1Resources;
 import io.scrimplb.proxy.h2.H2ClientConnection;
@@ -21,6 +22,7 @@ record LoopResources(EventLoops loops, Loop loop, ProxyContext context, H1Resour
         exchanges.setConnector(EndpointProtocol.HTTP, h1);
         exchanges.setConnector(EndpointProtocol.HTTPS, new TlsEndpointConnections(loops, h1, h2));
         exchanges.setConnector(EndpointProtocol.H2C, new H2cEndpointConnections(loops, h2));
+        exchanges.setResponders(exchange -> new ResponderStream(exchanges.resources(), exchange));
         return new LoopResources(loops, loop, context, h1, h2);
     }
 }

@@ -57,14 +57,15 @@ public final class Prober {
 
         /** Classifies the failure of any attempt to connect, whether it was made for a probe, a health check or a request. */
         public static Result of(Throwable failure) {
-            if (failure instanceof NoRouteToHostException) {
+            String message = String.valueOf(failure.getMessage());
+            // The JDK reports a missing route on this machine as a plain SocketException.
+            if (failure instanceof NoRouteToHostException || message.contains("Network is unreachable")) {
                 return UNREACHABLE;
             }
             if (!(failure instanceof ConnectException) || ConnectFailures.noLocalPort(failure)) {
                 return LOCAL_FAILURE;
             }
             // The native transport has one exception type for all causes.
-            String message = String.valueOf(failure.getMessage());
             if (message.contains("refused") || failure instanceof TunnelException) {
                 return REFUSED;
             }

@@ -3,6 +3,14 @@ package io.scrimplb.proxy.behaviour;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.proxy.telemetry.EndpointFact;
+import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.HealthCheckSpec;
+import io.scrimplb.proxy.spec.HealthSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import io.scrimplb.proxy.partners.H2Endpoint;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
@@ -144,6 +152,35 @@ class BusyEndpointTest {
             }
             assertThat(reader.head()).isEmpty();
         }
+    }
+
+    @Test
+    void aHealthCheckThatTimesOutBesideAnIdleConnectionTurnsKeepAliveOff() throws IOException {
+        AtomicReference<CompletableFuture<String>> health =
+                new AtomicReference<>(CompletableFuture.completedFuture("up"));
+        HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange ->
+                exchange.send(200, exchange.target().equals("/up") ? health.get().join() : "connection " + exchange.connection())));
+        HealthCheckSpec check = new HealthCheckSpec("/up", Duration.ofMillis(50), Duration.ofSeconds(1), 1, 1);
+        List<EndpointSpec> endpoints = List.of(SpecBuilder.endpoint(endpoint.address(), 100, false));
+        proxy.start(SpecBuilder.web()
+                .upstream(new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, endpoints)
+                        .with(new HealthSpec(Optional.of(check), 50, Duration.ZERO)))
+                .route("*", "/", "app"));
+        RawClient client = proxy.client();
+        client.get("a.test", "/");
+
+        health.set(finished);
+        await().until(this::isUnhealthy);
+        finish();
+        await().until(() -> !isUnhealthy());
+
+        String firstConnection = client.get("a.test", "/").text();
+        assertThat(client.get("a.test", "/").text()).isNotEqualTo(firstConnection);
+    }
+
+    private boolean isUnhealthy() {
+        var application = proxy.server().traffic().conditions().iterator().next();
+        return application.endpoints().get(0).facts().containsKey(EndpointFact.UNHEALTHY);
     }
 
     /** Serves one connection until the proxy closes it, and only then the next one. */

@@ -226,7 +226,7 @@ final class QuicTest {
                     .singleElement()
                     .matches(SpecProblem::bindFailure)
                     .asString()
-                    .contains("UDP port", "taken");
+                    .contains("UDP port", "HTTP/3", "taken");
             assertThat(byTcp(HOST)).startsWith("HTTP/1.1 200").doesNotContain(":443");
         }
         proxy.swap(spec());

@@ -28,6 +28,23 @@ final class BlockedWorkerDetectorTest {
     }
 
     @Test
+    void aCheckThatTimesOutTurnsKeepAliveOffIfASweepThenFindsAnIdleConnection() {
+        detector.waiting(NOW);
+        detector.checkTimedOut(NOW);
+        detector.shouldCloseIdle(NOW);
+
+        assertThat(strike()).isEqualTo(4096);
+    }
+
+    @Test
+    void aCheckThatTimesOutWithoutAnIdleConnectionHasNoEffect() {
+        detector.waiting(NOW);
+        detector.checkTimedOut(NOW);
+
+        assertThat(strike()).isZero();
+    }
+
+    @Test
     void occasionalStrikesDoNotAddUp() {
         strike();
         for (int i = 0; i < 16; i++) {

@@ -68,6 +68,11 @@ class ProberTest {
     }
 
     @Test
+    void anAddressWithoutARouteIsUnreachable() {
+        assertThat(Result.of(new SocketException("Network is unreachable"))).isEqualTo(Result.UNREACHABLE);
+    }
+
+    @Test
     void failuresBehindATunnelAreClassifiedLikeThoseOfASocket() {
         assertThat(Result.of(TunnelException.full())).isEqualTo(Result.REFUSED);
         assertThat(Result.of(new ConnectTimeoutException("no response from the application behind the tunnel")))
