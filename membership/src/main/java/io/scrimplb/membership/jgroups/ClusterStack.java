@@ -17,7 +17,6 @@ import org.jgroups.JChannel;
 import org.jgroups.Receiver;
 import org.jgroups.protocols.SHARED_LOOPBACK;
 import org.jgroups.protocols.SHARED_LOOPBACK_PING;
-import org.jgroups.protocols.VERIFY_SUSPECT2;
 import org.jgroups.protocols.pbcast.STABLE;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -121,7 +120,7 @@ record ClusterStack(
                 discovery,
                 merger,
                 failures,
-                new VERIFY_SUSPECT2().setTimeout(VERIFY_MILLIS),
+                new SuspectVerifier().setTimeout(VERIFY_MILLIS),
                 multicast,
                 unicast,
                 new STABLE().setDesiredAverageGossip(STABLE_MILLIS),
@@ -152,7 +151,7 @@ record ClusterStack(
                             new SHARED_LOOPBACK_PING(),
                             new PartitionMerger(List::of, at -> false, rules),
                             new FailureDetector(() -> {}),
-                            new VERIFY_SUSPECT2(),
+                            new SuspectVerifier(),
                             new BoundedMulticast(address -> false),
                             new BoundedUnicast(address -> false),
                             new STABLE(),

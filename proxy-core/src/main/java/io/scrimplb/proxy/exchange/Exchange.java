@@ -1,8 +1,5 @@
 package io.scrimplb.proxy.exchange;
 
-import java.util.function.Function;
-import io.scrimplb.proxy.filter.ParsedRequest;
-import io.scrimplb.proxy.filter.RequestInfo;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -11,7 +8,9 @@ import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.exchange.ResponsePipeline.Step;
 import io.scrimplb.proxy.filter.LogFilter;
+import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
+import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.http.BodyStart;
@@ -43,6 +42,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -359,7 +359,8 @@ public final class Exchange {
 
     /** Copies a head together with what is known about its client. */
     RequestInfo describe(RequestHead head) {
-        return ParsedRequest.copyOf(head, accounting.clientAddress(), client().peer().secure());
+        return ParsedRequest.copyOf(
+                head, accounting.clientAddress(), client().peer().secure());
     }
 
     // ---- Finding an endpoint

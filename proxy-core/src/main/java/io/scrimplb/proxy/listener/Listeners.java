@@ -120,7 +120,8 @@ public final class Listeners {
                     ? openUdp(spec.address(), newUdpPort(handle))
                     : openTcp(spec, handle);
         } catch (IOException e) {
-            return bindFailure(spec.name(), (spec instanceof UdpListenerSpec ? "UDP port " : "port ") + text(spec.address()), e);
+            return bindFailure(
+                    spec.name(), (spec instanceof UdpListenerSpec ? "UDP port " : "port ") + text(spec.address()), e);
         }
         Bound opened = new Bound(spec, handle, sockets);
         if (handle.forParents()) {
@@ -412,8 +413,7 @@ public final class Listeners {
             reason = SpecProblem.Reason.PORT_IN_USE;
             what = " is taken by another program";
         }
-        return new SpecProblem(
-                SpecProblem.Kind.LISTENER, listener, port + what, reason);
+        return new SpecProblem(SpecProblem.Kind.LISTENER, listener, port + what, reason);
     }
 
     private static String text(InetSocketAddress address) {

@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.listener;
 
-import io.scrimplb.proxy.exchange.ResponderStream;
 import io.scrimplb.proxy.exchange.Exchange;
+import io.scrimplb.proxy.exchange.ResponderStream;
 import io.scrimplb.proxy.h1.H1Resources;
 import io.scrimplb.proxy.h2.H2ClientConnection;
 import io.scrimplb.proxy.h2.H2Resources;

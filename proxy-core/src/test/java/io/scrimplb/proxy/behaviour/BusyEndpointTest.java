@@ -3,19 +3,17 @@ package io.scrimplb.proxy.behaviour;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.proxy.telemetry.EndpointFact;
-import io.scrimplb.proxy.spec.BalancePolicy;
-import io.scrimplb.proxy.spec.EndpointSpec;
-import io.scrimplb.proxy.spec.HealthCheckSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
-import io.scrimplb.proxy.spec.UpstreamSpec;
-import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 import io.scrimplb.proxy.partners.H2Endpoint;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.SilentAddress;
 import io.scrimplb.proxy.partners.WireReader;
+import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.HealthCheckSpec;
+import io.scrimplb.proxy.spec.HealthSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -25,10 +23,12 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -158,8 +158,8 @@ class BusyEndpointTest {
     void aHealthCheckThatTimesOutBesideAnIdleConnectionTurnsKeepAliveOff() throws IOException {
         AtomicReference<CompletableFuture<String>> health =
                 new AtomicReference<>(CompletableFuture.completedFuture("up"));
-        HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange ->
-                exchange.send(200, exchange.target().equals("/up") ? health.get().join() : "connection " + exchange.connection())));
+        HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> exchange.send(
+                200, exchange.target().equals("/up") ? health.get().join() : "connection " + exchange.connection())));
         HealthCheckSpec check = new HealthCheckSpec("/up", Duration.ofMillis(50), Duration.ofSeconds(1), 1, 1);
         List<EndpointSpec> endpoints = List.of(SpecBuilder.endpoint(endpoint.address(), 100, false));
         proxy.start(SpecBuilder.web()
