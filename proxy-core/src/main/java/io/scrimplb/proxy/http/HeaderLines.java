@@ -171,7 +171,7 @@ public final class HeaderLines {
             }
         }
         if (contentLength != NO_LENGTH && contentLength != value) {
-            return "two different Content-Length";
+            return "two different Content-Length headers";
         }
         contentLength = value;
         return null;

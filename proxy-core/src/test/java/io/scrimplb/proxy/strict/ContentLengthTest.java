@@ -15,7 +15,7 @@ class ContentLengthTest {
 
     private static final String NO_NUMBER = "Content-Length is not a number";
     private static final String TOO_LARGE = "Content-Length is too large";
-    private static final String DIFFERENT = "two different Content-Length";
+    private static final String DIFFERENT = "two different Content-Length headers";
 
     private static final String FIVE = Wire.arrived("POST / HTTP/1.1", "Host: a.test", "Content-Length: 5") + "hello";
 

@@ -138,7 +138,7 @@ class ContainersIT {
                 "the status shows one machine",
                 () -> rig.scrimp("status").environment("STATE_DIRECTORY", state().toString()).run().stdout().stream()
                         .anyMatch(line -> line.contains("load balancer, backend")));
-        assertThat(balancer.process().stderr()).noneMatch(line -> line.contains("is reached directly now"));
+        assertThat(balancer.process().stderr()).noneMatch(line -> line.contains("is now reached directly"));
     }
 
     @Test

@@ -210,7 +210,7 @@ class NatTunnelIT {
         Scrimp lb = loadBalancer("lb1");
         backend("host");
 
-        lb.awaitLog("the endpoint at " + fabric.address(11) + ":8081 is reached directly now");
+        lb.awaitLog("the endpoint at " + fabric.address(11) + ":8081 is now reached directly");
         Waiting.until("the endpoint is direct", () -> status("lb1").contains(fabric.address(11) + ":8081"));
         served(1);
 
@@ -220,6 +220,6 @@ class NatTunnelIT {
                 "add table filter; add chain filter in { type filter hook input priority 0; };"
                         + " add rule filter in iifname eth0 tcp dport 8081 reject with tcp reset");
         Figures.tell("auto changes to the tunnel after", served(1));
-        lb.awaitLog("is reached through its tunnel now");
+        lb.awaitLog("is now reached through its tunnel");
     }
 }

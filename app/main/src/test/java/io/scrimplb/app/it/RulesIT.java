@@ -78,7 +78,8 @@ class RulesIT {
                         "explain", "-c", balancer.file().toString(), "http://a.localhost:" + port + "/sync/x")
                 .run();
         assertThat(String.join(" ", explain.stdout()).replaceAll(" +", " "))
-                .contains("when.paths does not fit", "the application gets Host: localhost", "the application gets /x");
+                .contains(
+                        "when.paths does not match", "the application gets Host: localhost", "the application gets /x");
 
         backend.term();
         Waiting.until("it answers no more", () -> get("old.test", "/").status() == 503);

@@ -28,7 +28,7 @@ public final class AutoBanSchema implements ConfigSection {
                     Key.of(
                                     "except",
                                     new ListType<>("networks and presets", ProxyNetworks.TYPE),
-                                    "Clients whose failures do not count. Keep private in the list if a proxy or NAT may hide the addresses of clients.")
+                                    "Clients whose failures do not count. Keep the preset 'private' in the list if a proxy or NAT may hide the addresses of clients.")
                             .defaultsTo("private")),
             "Bans a client from all applications after failed logins. Off by default.");
 

@@ -85,7 +85,7 @@ final class OrderFailure extends Exception {
         if (fault instanceof AcmeNetworkException || fault instanceof IOException) {
             return local("the CA cannot be reached: " + IoErrorText.text(fault)).forAllHosts();
         }
-        OrderFailure failure = local("the authority: " + IoErrorText.text(fault));
+        OrderFailure failure = local("the request to the CA failed: " + IoErrorText.text(fault));
         boolean unavailable = fault instanceof AcmeException
                 && UNAVAILABLE.matcher(IoErrorText.text(fault)).find();
         return unavailable ? failure.forAllHosts() : failure;

@@ -90,7 +90,7 @@ final class OperatorDrain {
             throw new CommandFailure("there is no backend named " + name + "; "
                     + (hosts.isEmpty()
                             ? "the cluster has no backends"
-                            : "there are " + String.join(", ", new TreeSet<>(hosts.values()))));
+                            : "known backends: " + String.join(", ", new TreeSet<>(hosts.values()))));
         }
         boolean alone = present.stream().allMatch(other -> other.equals(name) || !host.equals(hosts.get(other)));
         this.target = alone ? host : name;

@@ -259,7 +259,7 @@ final class ContainerWatcherTest {
         engine.run(web("web-3"));
         engine.failing().add("GET /containers/json?all=1");
         engine.listen();
-        awaitProblem("it answers 500");
+        awaitProblem("it returned 500");
         assertThat(announced).last().isEqualTo(List.of("blog-web/web-1", "blog-web/web-2"));
         engine.failing().clear();
 

@@ -111,7 +111,7 @@ final class ChangeLogFollower {
                 case WAIT -> {}
             }
         } catch (SQLException e) {
-            LOG.debug("the change log was not read: {}", Database.reason(e));
+            LOG.debug("cannot read the change log: {}", Database.reason(e));
         } finally {
             scheduleStep();
         }
@@ -126,7 +126,7 @@ final class ChangeLogFollower {
             });
             update(schedule::probeSent);
         } catch (SQLException | RuntimeException | Error e) {
-            LOG.debug("the probe was not sent: {}", e.toString());
+            LOG.debug("cannot send the test notification: {}", e.toString());
             update(schedule::pushFailed);
             Database.abort(listening);
         }

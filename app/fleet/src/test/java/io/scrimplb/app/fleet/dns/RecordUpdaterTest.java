@@ -168,7 +168,7 @@ class RecordUpdaterTest {
         assertThatThrownBy(() -> changeTxt(
                         url -> new DnsProvider.Cloudflare(url, TOKEN),
                         Map.of("/zones?name=example.com", "{'result': []}")))
-                .hasMessageContainingAll("no zone example.com", "DNS Edit");
+                .hasMessageContainingAll("no access to the zone example.com", "DNS Edit");
     }
 
     @Test

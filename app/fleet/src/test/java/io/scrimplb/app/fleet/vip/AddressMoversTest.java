@@ -49,6 +49,7 @@ class AddressMoversTest {
         assumeTrue(
                 !message.contains("install the package iproute2") || "true".equals(System.getenv("CI")),
                 "ip is not installed");
-        assertThat(message).contains("this host has " + LOOPBACK.get(0).ip().getHostAddress() + " already");
+        assertThat(message)
+                .contains("this host already has " + LOOPBACK.get(0).ip().getHostAddress());
     }
 }

@@ -131,8 +131,9 @@ record ConfigSetCommand(CommandContext context) {
             if (backend.applications().stream().map(ApplicationDefinition::name).anyMatch(name::equals)) {
                 throw new CommandFailure(
                         ExitCode.CONFIGURATION,
-                        name + " is defined both by --app and in backend-config.applications; write the target and the"
-                                + " domains of the flag into the configuration file");
+                        name
+                                + " is defined both by --app and in backend-config.applications; move the flag's target and"
+                                + " domains into the configuration file");
             }
             ApplicationFile file = directories.create(flag, JsonNodeFactory.instance.objectNode());
             Files.createDirectories(file.directory().path());

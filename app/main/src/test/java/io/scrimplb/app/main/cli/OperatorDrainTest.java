@@ -180,7 +180,7 @@ class OperatorDrainTest {
         assertThat(run("--backend", "web-9")).isEqualTo(1);
 
         assertThat(err.toString().strip())
-                .isEqualTo("scrimp: there is no backend named web-9; there are web-1, web-2, web-3");
+                .isEqualTo("scrimp: there is no backend named web-9; known backends: web-1, web-2, web-3");
         assertThat(changes).isEmpty();
     }
 

@@ -113,7 +113,7 @@ public final class LogsCommand {
                 print(fresh(process, TimeUnit.NANOSECONDS.toSeconds(asked - answered) + OVERLAP_SECONDS));
                 answered = asked;
             } catch (CommandFailure failed) {
-                warn(failed.getMessage() + "; asking again");
+                warn(failed.getMessage() + "; retrying");
             }
         }
         return ExitCode.OK;

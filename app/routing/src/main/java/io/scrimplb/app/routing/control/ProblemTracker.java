@@ -86,7 +86,7 @@ final class ProblemTracker {
         }
         for (Problem problem : change.ended()) {
             if (limiter.take(now)) {
-                log.info("no longer: {}: {}", problem.subject(), problem.message());
+                log.info("resolved: {}: {}", problem.subject(), problem.message());
             }
         }
         List<Problem> all = new ArrayList<>(lasting.get());

@@ -55,7 +55,7 @@ final class ExplainAdviceTest {
     @Test
     void aMisspeltHostLeadsToTheRightOne() {
         assertThat(advice("https://blgo.example.com/", EXISTS))
-                .containsExactly("Did you mean blog.example.com? blog is there.");
+                .containsExactly("Did you mean blog.example.com? blog is served there.");
         assertThat(advice("https://something.else.test/", EXISTS)).isEmpty();
     }
 

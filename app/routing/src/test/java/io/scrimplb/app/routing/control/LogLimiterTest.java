@@ -46,7 +46,7 @@ class LogLimiterTest {
         assertThat(log.lines).hasSize(LogLimiter.LINES);
         tracker.settle(List.of(), START.plus(LogLimiter.WINDOW));
         assertThat(log.lines.get(LogLimiter.LINES)).contains("more problem changes are not shown");
-        assertThat(log.lines).last().asString().startsWith("no longer: application a: refused 99");
+        assertThat(log.lines).last().asString().startsWith("resolved: application a: refused 99");
     }
 
     @Test

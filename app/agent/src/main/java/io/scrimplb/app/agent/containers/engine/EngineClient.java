@@ -252,7 +252,7 @@ public final class EngineClient implements AutoCloseable {
                 return json.readTree("");
             }
             if (status >= HttpURLConnection.HTTP_BAD_REQUEST) {
-                throw new IOException("it answers " + status + " " + QuotedText.printable(excerpt()));
+                throw new IOException("it returned " + status + " " + QuotedText.printable(excerpt()));
             }
             return json.readTree(body.toByteArray());
         }

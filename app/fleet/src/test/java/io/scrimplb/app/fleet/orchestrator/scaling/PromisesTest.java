@@ -132,7 +132,8 @@ class PromisesTest {
             fleet.run(100_000);
             ScalingController watcher = fleet.masters().get(0).controller;
             assertThat(watcher.obstacle().orElseThrow().message()).contains("The primary host0 is away");
-            assertThat(watcher.demands().get("load balancers").reason()).isEqualTo("there are 2, and min is 3");
+            assertThat(watcher.demands().get("load balancers").reason())
+                    .isEqualTo("the machine count is 2, and min is 3");
             assertThat(fleet.ordered).isEmpty();
 
             fleet.nodes.get(0).start();
@@ -223,13 +224,15 @@ class PromisesTest {
         Node master = fleet.masters().get(0);
         master.side = 1;
         fleet.run(5_000);
-        assertThat(master.controller.demands().get("load balancers").reason()).isEqualTo("there are 1, and min is 3");
+        assertThat(master.controller.demands().get("load balancers").reason())
+                .isEqualTo("the machine count is 1, and min is 3");
         fleet.nodes.stream().filter(node -> node != master).findFirst().ifPresent(node -> {
             node.side = 1;
             node.deaf = true;
         });
         fleet.run(2_500);
-        assertThat(master.controller.demands().get("load balancers").reason()).isEqualTo("there are 2, and min is 3");
+        assertThat(master.controller.demands().get("load balancers").reason())
+                .isEqualTo("the machine count is 2, and min is 3");
     }
 
     @Test
