@@ -1,5 +1,6 @@
 package io.scrimplb.app.fleet.vip;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.app.core.peers.Codec;
 
@@ -12,6 +13,7 @@ import io.scrimplb.app.core.peers.Codec;
  * @param use of the address at the sender, if it holds it
  * @param replaced whether a new process on the same host is about to take the sender's place
  * @param taking whether a hook of the sender may still move the address there, even if the sender has given it up
+ * @param claims how often the sender has taken or announced the address. A change tells the holder that the clients may have been redirected
  */
 record VipAdvertisement(
         String address,
@@ -20,7 +22,8 @@ record VipAdvertisement(
         boolean holds,
         @JsonUnwrapped Use use,
         boolean replaced,
-        boolean taking) {
+        boolean taking,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) int claims) {
     static final Codec<VipAdvertisement> CODEC = Codec.of(VipAdvertisement.class);
 
     /**

@@ -85,6 +85,7 @@ final class VipElection {
     private final Queue<Long> reminders = new ArrayDeque<>();
     private boolean fit;
     private boolean holds;
+    private int claims;
     private Use use = Use.NONE;
     private long countedBytes;
     /** Whether it held the address when a member last fell silent. */
@@ -161,8 +162,8 @@ final class VipElection {
         // One that was not heard may have held the address, and given it up before it could say so.
         contested |= before == null
                 || (before.advertisement().holds() && before.advertisement().fit() && !advertisement.holds());
-        // One that does not hear this holder has taken the address, and keeps it.
-        contested |= before != null && !before.advertisement().holds() && advertisement.holds();
+        // The sender has claimed the address since its last advertisement, even if it has released it again.
+        contested |= before != null && before.advertisement().claims() != advertisement.claims();
         // The provider follows the call that ends last.
         contested |= before != null && before.advertisement().taking() && !advertisement.taking();
     }
@@ -209,6 +210,9 @@ final class VipElection {
         boolean announce = isReminderDue(now) || contested;
         contested = false;
         Step step = holds ? keep(self, announce, draining, now) : claim(self, draining, now);
+        if (step != Step.NONE && step != Step.RELEASE) {
+            claims++;
+        }
         if (step == Step.TAKE || step == Step.ANNOUNCE) {
             nextRepeat = now + REPEAT_INTERVAL_NANOS;
             repeatUntil = now + REPEAT_PERIOD_NANOS;
@@ -327,6 +331,6 @@ final class VipElection {
     }
 
     VipAdvertisement advertisement(boolean replaced, boolean taking) {
-        return new VipAdvertisement(address, priority, fit, holds, use, replaced, taking);
+        return new VipAdvertisement(address, priority, fit, holds, use, replaced, taking, claims);
     }
 }

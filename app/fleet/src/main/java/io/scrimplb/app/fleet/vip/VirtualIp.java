@@ -52,7 +52,7 @@ public final class VirtualIp implements Feature {
     /** Ticks after a takeover. A later one could come from a host that was cut off and has just returned. */
     private static final Set<Long> ANNOUNCEMENTS = Set.of(0L, 4L);
     /** After a failure, another load balancer gets its chance for this long. Then this one tries again. */
-    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
+    static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
     /** How long a load balancer looks for its cluster, and so for the holder, before it acts alone. */
     private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(10);
 

@@ -11,7 +11,8 @@ class VipAdvertisementTest {
     void eachMessageIsReadAndWrittenUnchanged() throws IOException {
         String samples = """
 {"address":"192.0.2.1","priority":100,"fit":true,"holds":false,"bytes":7,"millis":3,"replaced":true,"taking":false}
-{"address":"192.0.2.1","priority":100,"fit":false,"holds":true,"bytes":7,"millis":3,"replaced":true,"taking":true}""";
+{"address":"192.0.2.1","priority":100,"fit":false,"holds":true,"bytes":7,"millis":3,"replaced":true,"taking":true}
+{"address":"192.0.2.1","priority":1,"fit":true,"holds":true,"bytes":0,"millis":0,"replaced":false,"taking":false,"claims":2}""";
         var codec = VipAdvertisement.CODEC;
         for (String text : samples.lines().toList()) {
             assertThat(codec.encoder().apply(codec.decoder().decode(text))).isEqualTo(text);

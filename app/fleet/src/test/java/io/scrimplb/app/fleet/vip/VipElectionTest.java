@@ -26,6 +26,10 @@ class VipElectionTest {
 
     /** Whether repeated announcements arrive. Most tests must pass without them. */
     private boolean repeatsArrive;
+    /** Whether a hook reports that it cannot reach the provider. Most tests must pass even if it fails silently. */
+    private boolean hooksReportFailure;
+    /** Whether advertisements travel as text. Encoding them would take most of the time of the random histories. */
+    private boolean encodesMessages = true;
     /** Whether clients send something, to the one that is announced. */
     private boolean busy;
     /** Every change of a holder. */
@@ -46,6 +50,8 @@ class VipElectionTest {
         boolean plugged = true;
 
         long bytes;
+        boolean backingOff;
+        long failedNanos;
 
         Balancer(String id, int priority) {
             member = new Member(id, id, Role.LOAD_BALANCER, InetSocketAddress.createUnresolved(id.substring(0, 1), 1));
@@ -60,10 +66,53 @@ class VipElectionTest {
             return runs && election.advertisement(false, false).holds();
         }
 
+        /** Drives the election in the same way as {@link VirtualIp}. */
+        void tick() {
+            boolean retry = backingOff && now - failedNanos > VirtualIp.RETRY_NANOS;
+            backingOff &= !retry;
+            VipElection.Step step = election.tick(member.id(), fit && !backingOff, false, now);
+            if (step == VipElection.Step.REPEAT) {
+                step = repeatsArrive ? VipElection.Step.ANNOUNCE : VipElection.Step.NONE;
+            }
+            if (step == VipElection.Step.TAKE || step == VipElection.Step.ANNOUNCE || (retry && holds())) {
+                announce();
+            }
+            if (step != VipElection.Step.NONE && step != VipElection.Step.ANNOUNCE) {
+                steps.add(member.id() + " " + step);
+            }
+            if (election.wantsProbe()) {
+                election.probed(plugged && all.stream().anyMatch(other -> other.plugged && other.holds()));
+            }
+            bytes += busy && plugged && announced.equals(member.id()) ? 100 : 0;
+            send(false);
+        }
+
+        private void announce() {
+            if (plugged) {
+                announced = member.id();
+            } else if (hooksReportFailure && !backingOff) {
+                backingOff = true;
+                failedNanos = now;
+            }
+        }
+
+        private boolean reaches(Balancer other) {
+            return other != this && other.runs && other.side == side;
+        }
+
         void send(boolean replaced) {
-            network.lose(message -> all.stream()
-                    .noneMatch(other -> other.member.id().equals(message.to()) && other.runs && other.side == side));
-            topic.broadcast(election.advertisement(replaced, taking));
+            VipAdvertisement advertisement = election.advertisement(replaced, taking);
+            if (encodesMessages) {
+                network.lose(message ->
+                        all.stream().noneMatch(other -> other.member.id().equals(message.to()) && reaches(other)));
+                topic.broadcast(advertisement);
+                return;
+            }
+            for (Balancer other : all) {
+                if (reaches(other)) {
+                    other.election.receive(member, advertisement, now);
+                }
+            }
         }
     }
 
@@ -73,21 +122,7 @@ class VipElectionTest {
             now += VipElection.TICK_NANOS;
             for (Balancer each : all) {
                 if (each.runs) {
-                    VipElection.Step step = each.election.tick(each.member.id(), each.fit, false, now);
-                    if (step == VipElection.Step.REPEAT) {
-                        step = repeatsArrive ? VipElection.Step.ANNOUNCE : VipElection.Step.NONE;
-                    }
-                    if (each.plugged && (step == VipElection.Step.TAKE || step == VipElection.Step.ANNOUNCE)) {
-                        announced = each.member.id();
-                    }
-                    if (step != VipElection.Step.NONE && step != VipElection.Step.ANNOUNCE) {
-                        steps.add(each.member.id() + " " + step);
-                    }
-                    if (each.election.wantsProbe()) {
-                        each.election.probed(each.plugged && all.stream().anyMatch(it -> it.plugged && it.holds()));
-                    }
-                    each.bytes += busy && each.plugged && announced.equals(each.member.id()) ? 100 : 0;
-                    each.send(false);
+                    each.tick();
                 }
             }
         }
@@ -200,6 +235,43 @@ class VipElectionTest {
     }
 
     @Test
+    void theHolderTakesTheClientsBackAfterABriefTakeoverThatItDidNotHear() {
+        Balancer holder = pair(false).get(0);
+        holder.fit = false;
+        holder.tick();
+        holder.side = 1;
+        after(0.5);
+        assertThat(announced).isEqualTo("b");
+
+        holder.fit = true;
+        holder.side = 0;
+
+        assertThat(after(1)).containsExactly("a");
+        assertThat(announced).isEqualTo("a");
+    }
+
+    @Test
+    void theNewHolderTakesTheClientsBackIfTheUnfitHolderAnnouncedItselfLast() {
+        List<Balancer> pair = pair(false);
+        Balancer unfit = pair.get(0);
+        unfit.fit = false;
+        unfit.tick();
+        unfit.side = 1;
+        after(0.25);
+        unfit.side = 0;
+        // A holder announces itself when it first hears of another load balancer.
+        new Balancer("c", 1).tick();
+        pair.get(1).side = 1;
+        pair.get(1).tick();
+        pair.get(1).side = 0;
+        unfit.tick();
+        assertThat(announced).isEqualTo("a");
+
+        assertThat(after(1)).containsExactly("b");
+        assertThat(announced).isEqualTo("b");
+    }
+
+    @Test
     void anUnfitStandbyTakesTheAddressOfADeadHolderUntilAFitOneComes() {
         List<Balancer> pair = pair(true);
 
@@ -307,14 +379,34 @@ class VipElectionTest {
     }
 
     /** In many of these histories, the holder announces itself while it is cut off from the clients but not from its peers. */
-    @Test
-    void theNetworkLearnsTheHolderEvenIfItsAnnouncementWasLost() {
-        SimulatedFleet.seeds(3).forEach(seed -> {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theNetworkLearnsTheHolderEvenIfItsAnnouncementWasLost(boolean withProbes) {
+        SimulatedFleet.seeds(10).forEach(seed -> {
             VipElectionTest history = new VipElectionTest();
-            history.probes = true;
-            history.repeatsArrive = true;
+            history.probes = withProbes;
+            history.repeatsArrive = withProbes;
+            history.hooksReportFailure = !withProbes;
+            history.encodesMessages = false;
             history.checkHistory(seed);
+            history.checkFailover(seed);
         });
+    }
+
+    /** Checks the fifth promise of {@code guarantees.md} in the state that a history has left behind. */
+    private void checkFailover(int seed) {
+        after(5);
+        Balancer holder = all.stream().filter(Balancer::holds).findFirst().orElseThrow();
+        boolean separated = probes && seed % 2 == 0;
+        holder.side = separated ? 1 : 0;
+        steps.clear();
+        after(seed % 161 / 4.0);
+        assertThat(steps).as("seed %d, while the holder answers", seed).isEmpty();
+
+        holder.runs = false;
+        assertThat(after(separated ? 5 : 3))
+                .as("seed %d, after the holder's death", seed)
+                .containsExactly(announced);
     }
 
     private void checkHistory(long seed) {
@@ -336,6 +428,10 @@ class VipElectionTest {
                 each.fit = true;
                 each.runs = true;
             }
+            // No load balancer is ready while all of them are waiting to retry a failed hook.
+            while (all.stream().allMatch(balancer -> balancer.backingOff)) {
+                after(0.25);
+            }
             assertThat(after(3)).as("seed %d, round %d", seed, round).containsExactly(announced);
         }
     }
@@ -346,7 +442,7 @@ class VipElectionTest {
 
         new Balancer("b", 100)
                 .topic.broadcast(
-                        new VipAdvertisement("192.0.2.2", 1, true, true, VipAdvertisement.Use.NONE, false, false));
+                        new VipAdvertisement("192.0.2.2", 1, true, true, VipAdvertisement.Use.NONE, false, false, 1));
 
         assertThat(receiver.election.knows("b")).isFalse();
     }
