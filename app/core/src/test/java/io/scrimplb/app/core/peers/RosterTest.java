@@ -51,6 +51,26 @@ final class RosterTest {
     }
 
     @Test
+    void aRestartedLoadBalancerDoesNotCountItselfAsAwayIfItLearnedTheRosterBeforeItsFirstView() {
+        a.wipe();
+        settle();
+        fleet.network.delayViews((id, view) -> fleet.after(id.startsWith(a.name) ? 2_000 : 1, view));
+        a.start();
+        // A change makes the others push their rosters.
+        c.kill();
+        fleet.run(100);
+        roster(b).forget(c.name);
+        fleet.run(100);
+        assertThat(roster(a).otherAddresses()).as("before the first view").isNotEmpty();
+        settle();
+
+        a.kill();
+        a.start();
+
+        assertThat(roster(a).away()).containsExactly("lb-b");
+    }
+
+    @Test
     void aLoadBalancerThatStartsAloneRemembersTheOthers() {
         fleet.hosts.forEach(Host::kill);
         a.start();

@@ -120,6 +120,21 @@ class RolloutsTest {
     }
 
     @Test
+    void theGuessOfAJoiningLoadBalancerDoesNotOverruleAPromotion() throws Exception {
+        a.sees("2.0.0").sees("1.0.0", "2.0.0").decide(RolloutAction.PROMOTE, "2.0.0");
+        // On the other side of a partition, the promoted version is held and then the alternative stops.
+        b.sees("3.0.0").sees("2.0.0", "3.0.0").pass(Duration.ofSeconds(1)).decide(RolloutAction.HOLD, "2.0.0");
+        a.meet(b.sees("2.0.0"));
+        assertThat(a.rollouts.state(SimulatedBalancer.APP).current().text()).isEqualTo("2.0.0");
+        SimulatedBalancer joining = new SimulatedBalancer("c").sees("1.0.0", "2.0.0");
+
+        joining.meet(a);
+
+        assertThat(a.roles()).isEqualTo("1.0.0 replaced, 2.0.0 serving");
+        assertThat(joining.roles()).isEqualTo(a.roles());
+    }
+
+    @Test
     void aPromotedVersionCanBeRolledBackAndPromotedAgain() throws Exception {
         a.sees("2.4.1").sees("2.4.1", "2.4.2", "2.5.1");
 

@@ -36,18 +36,6 @@ class RolloutHistoryTest {
         SimulatedFleet.seeds(TestSize.of(10, 40)).forEach(RolloutHistoryTest::check);
     }
 
-    /** In this history the current version is promoted on one side and held on another, before a load balancer joins. */
-    @Test
-    void theGuessOfAJoiningLoadBalancerDoesNotOverruleAPromotion() {
-        check(1769);
-    }
-
-    /** In this one a load balancer hears of the others before its first view, and decides after a restart. */
-    @Test
-    void aRestartedLoadBalancerDoesNotCountItselfAsAway() {
-        check(7738);
-    }
-
     private static void check(int seed) {
         History history = new History(seed);
         history.fleet.check(history::run);
