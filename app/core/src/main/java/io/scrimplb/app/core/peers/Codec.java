@@ -19,6 +19,8 @@ public record Codec<M>(Function<M, String> encoder, Decoder<M> decoder) {
     /** For messages that are plain text. */
     public static final Codec<String> TEXT = new Codec<>(text -> text, text -> text);
 
+    private static final JsonTrees JSON = new JsonTrees();
+
     /** For messages that are records, or records that implement one sealed interface. */
     public static <M> Codec<M> of(Class<M> type) {
         return of(JsonBinding.STANDARD, type);
@@ -31,8 +33,7 @@ public record Codec<M>(Function<M, String> encoder, Decoder<M> decoder) {
 
     /** For messages that are JSON. Any exception of the reader means that a message is not valid. */
     public static <M> Codec<M> json(Function<M, JsonNode> writer, Function<JsonNode, M> reader) {
-        JsonTrees json = new JsonTrees();
-        return new Codec<>(message -> json.text(writer.apply(message)), text -> reader.apply(json.readTree(text)));
+        return new Codec<>(message -> JSON.text(writer.apply(message)), text -> reader.apply(JSON.readTree(text)));
     }
 
     /** Returns a codec for lists, with one element per line. The text of an element must not contain a line break. */

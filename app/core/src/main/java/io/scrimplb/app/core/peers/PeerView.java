@@ -4,6 +4,8 @@ import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +47,12 @@ public record PeerView(Member self, List<Member> all, Set<String> suspected, Lis
 
     /** The ids of {@link #others}. */
     public List<String> otherIds() {
-        return others().stream().map(Member::id).toList();
+        List<String> ids = new ArrayList<>(all.size());
+        for (Member member : all) {
+            ids.add(member.id());
+        }
+        ids.remove(self.id());
+        return Collections.unmodifiableList(ids);
     }
 
     /** Unique names for people by id, the oldest first: the host name, with the address if others have the same. */

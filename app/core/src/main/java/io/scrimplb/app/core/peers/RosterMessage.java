@@ -7,6 +7,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import io.scrimplb.seed.io.JsonBinding;
 import java.util.Comparator;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /**
  * All that one {@link Roster} knows, for the other load balancers and for its file.
@@ -25,6 +26,7 @@ record RosterMessage(
             JsonBinding.STANDARD.with(State.class, String.class, State::name, State::valueOf), RosterMessage.class);
 
     private static final int MAX_TEXT_CHARS = 200;
+    private static final Pattern CONTROL_CHARACTER = Pattern.compile("\\p{Cntrl}");
 
     RosterMessage {
         self = printable(self);
@@ -63,7 +65,7 @@ record RosterMessage(
 
     /** Names are shown in terminals. */
     static String printable(String untrusted) {
-        String text = untrusted.replaceAll("\\p{Cntrl}", "?");
+        String text = CONTROL_CHARACTER.matcher(untrusted).replaceAll("?");
         return text.substring(0, Math.min(text.length(), MAX_TEXT_CHARS));
     }
 }

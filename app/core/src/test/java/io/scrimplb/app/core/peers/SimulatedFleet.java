@@ -244,12 +244,17 @@ public final class SimulatedFleet {
         @Override
         public Scheduled every(Duration first, Duration pause, Runnable task) {
             AtomicBoolean cancelled = new AtomicBoolean();
-            every(first, () -> pause, () -> {
+            repeat(first, pause, task, cancelled);
+            return () -> cancelled.set(true);
+        }
+
+        private void repeat(Duration delay, Duration pause, Runnable task, AtomicBoolean cancelled) {
+            after(delay, () -> {
                 if (!cancelled.get()) {
                     task.run();
+                    repeat(pause, pause, task, cancelled);
                 }
             });
-            return () -> cancelled.set(true);
         }
 
         @Override
@@ -291,7 +296,8 @@ public final class SimulatedFleet {
         this.seed = seed;
         this.services = services;
         network.lose(message -> random.nextDouble() < loss
-                || brokenLinks.contains(List.of(hostName(message.from()), hostName(message.to()))));
+                || (!brokenLinks.isEmpty()
+                        && brokenLinks.contains(List.of(hostName(message.from()), hostName(message.to())))));
         network.delay(arrival -> {
             lastArrival = Math.max(lastArrival, millis() + 1 + random.nextInt(20));
             after(lastArrival - millis(), arrival);

@@ -1,7 +1,6 @@
 package io.scrimplb.app.core.process;
 
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -12,10 +11,16 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** A worker without a thread. Its tasks run when a test advances its time. A task that fails fails the test. */
 public final class ManualWorker implements Worker {
-    private record Task(long dueNanos, long number, Runnable body) {}
+    private record Task(long dueNanos, long number, Runnable body) implements Comparable<Task> {
+        @Override
+        public int compareTo(Task other) {
+            return dueNanos == other.dueNanos
+                    ? Long.compare(number, other.number)
+                    : Long.compare(dueNanos, other.dueNanos);
+        }
+    }
 
-    private final Queue<Task> tasks = new PriorityBlockingQueue<>(
-            8, Comparator.comparingLong(Task::dueNanos).thenComparingLong(Task::number));
+    private final Queue<Task> tasks = new PriorityBlockingQueue<>();
     private final AtomicLong numbers = new AtomicLong();
     private volatile long nanos;
     private volatile boolean closed;

@@ -1,7 +1,5 @@
 package io.scrimplb.app.core.store.embedded;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.scrimplb.app.core.peers.SimulatedFleet;
 import io.scrimplb.app.core.store.ConfigurationRules;
 import java.io.IOException;
@@ -73,10 +71,12 @@ final class SimulatedStores {
     SimulatedStores(long seed, int size) {
         fleet = new SimulatedFleet(seed, size, process -> of(process.host).open(process));
         hosts = fleet.hosts.stream().map(Host::new).toList();
-        fleet.network.tap(
-                message -> assertThat(StandardCharsets.UTF_8.newEncoder().canEncode(message.text()))
-                        .as("only whole characters")
-                        .isTrue());
+        fleet.network.tap(message -> {
+            String received = new String(message.text().getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
+            if (!received.equals(message.text())) {
+                throw new AssertionError("a message contains half of a surrogate pair");
+            }
+        });
     }
 
     Host of(SimulatedFleet.Host machine) {
