@@ -93,6 +93,7 @@ class RolloutHistoryTest {
             site = new SimulatedSite(seed, "1.0.0", "2.0.0", "2.0.1", "3.0.0");
             fleet = site.fleet;
             undisturbed = seed % 4 == 0;
+            site.balancersAnnounce = undisturbed;
             mayWipe = fleet.random.nextBoolean();
         }
 

@@ -51,6 +51,12 @@ final class SimulatedSite {
     /** Gets each load balancer after each of its changes. */
     Consumer<Balancer> observer = balancer -> {};
 
+    /**
+     * Whether the load balancers' own empty announcements arrive. Without them a registry never settles, so even a single
+     * version is only a guess for its first 15 seconds, and gives way to the choice of any other load balancer.
+     */
+    boolean balancersAnnounce;
+
     private final Map<Host, Balancer> balancers = new HashMap<>();
 
     SimulatedSite(long seed, String... versions) {
@@ -198,6 +204,10 @@ final class SimulatedSite {
             }
             List<Member> members = new ArrayList<>(view.get().all());
             Map<Member, Announcement> announcements = new HashMap<>();
+            if (balancersAnnounce) {
+                Announcement empty = new Announcement(1, null, List.of(), false, TunnelMode.OFF);
+                view.get().others().forEach(member -> announcements.put(member, empty));
+            }
             for (Backend backend : backends) {
                 if (backend.member != null && backend.hiddenFrom != host) {
                     members.add(backend.member);
