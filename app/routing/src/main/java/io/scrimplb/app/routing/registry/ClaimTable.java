@@ -103,30 +103,42 @@ final class ClaimTable {
     }
 
     /**
-     * For each path that an application claims on a host, moves the first of the preferred applications directly in front of it. Both must
-     * have the same owner. No claim moves back, so nobody else who waits for the path can get it this way.
+     * Lets the files of a source take paths, hosts and ports from its containers.
+     *
+     * @param ofContainers the hosts that the containers claim
      */
-    void giveWay(String host, String application, Claims owner, Set<String> preferred) {
-        for (RouteClaim claim : at(host)) {
-            Claimant claimant = claim.claimant();
-            if (!claimant.application().equals(application)
-                    || !claimant.rights().equals(owner)
-                    || claimant.rank().remembered()
-                    || claimant.promoted()) {
-                continue;
-            }
-            List<String> remaining = claim.paths();
-            for (RouteClaim other : at(host)) {
-                if (preferred.contains(other.claimant().application()) && other.isPeerOf(claim)) {
-                    List<String> contested = common(other.paths(), remaining);
-                    remaining = without(remaining, contested);
-                    if (!contested.isEmpty() && other.claimant().compareTo(claimant) > 0) {
-                        move(host, other, contested, other.claimant().inFrontOf(claimant));
-                    }
-                }
-            }
-        }
-    }
+void preferFiles(FilePriority priority, Set<String> ofContainers) {
+for (String host : ofContainers) {
+moveFilesForward(host, priority);
+}
+for (ListenPort port : List.copyOf(ports.keySet())) {
+if (Objects.requireNonNull(ports.get(port)).hasRawClaims()) {
+unshare();
+if (Objects.requireNonNull(ports.get(port)).preferFiles(priority, ofContainers, this::at)) {
+sequence++;
+}
+}
+}
+}
+
+    /**
+     * For each path that a container claims on a host, moves the files of the same owner directly in front of it, in their
+     * existing order. No claim moves back, so nobody else who waits for the path can get it this way.
+     */
+private void moveFilesForward(String host, FilePriority priority) {
+for (RouteClaim claim : at(host)) {
+Claimant container = claim.claimant();
+if (!priority.isContainer(container) || container.promoted()) { continue; }
+for (RouteClaim other : at(host)) {
+if (priority.isFile(other.claimant()) && other.claimant().compareTo(container) > 0 && other.isPeerOf(claim)) {
+List<String> contested = common(other.paths(), claim.paths());
+if (!contested.isEmpty()) {
+move(host, other, contested, other.claimant().inFrontOf(container));
+}
+}
+}
+}
+}
 
     /** Gives some paths of a claim another position. Its other paths keep theirs. */
     private void move(String host, RouteClaim claim, List<String> paths, Claimant position) {

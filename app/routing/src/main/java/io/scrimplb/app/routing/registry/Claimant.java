@@ -9,12 +9,13 @@ import java.util.Comparator;
  *
  * @param sequence position in time; grows with each change of an application's claims
  * @param rights what the join token of the members behind the application allows; unlimited for the operator's machines
- * @param promoted whether {@code sequence} is borrowed from another claimant, directly in front of which this one stands
+ * @param promotedFrom the claimant's own position if {@code sequence} is borrowed from another claimant, directly in front of
+ *     which this one stands; otherwise 0
  */
-record Claimant(Rank rank, long sequence, String application, Claims rights, boolean promoted)
+record Claimant(Rank rank, long sequence, String application, Claims rights, long promotedFrom)
         implements Comparable<Claimant> {
     private static final Comparator<Claimant> ORDER = Comparator.comparing(Claimant::rank)
-            .thenComparingLong(Claimant::position)
+            .thenComparingLong(Claimant::position).thenComparingLong(Claimant::promotedFrom)
             .thenComparing(Claimant::application);
 
     /** Who stands behind a claim. A better rank wins, even if it came later. */
@@ -61,19 +62,20 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, boo
     }
 
     Claimant(Rank rank, long sequence, String application, Claims rights) {
-        this(rank, sequence, application, rights, false);
+        this(rank, sequence, application, rights, 0);
     }
 
     Claimant inFrontOf(Claimant other) {
-        return new Claimant(rank, other.sequence, application, rights, true);
-    }
+        return new Claimant(rank, other.sequence, application, rights, promoted() ? promotedFrom : sequence);}
+
+boolean promoted() {return promotedFrom != 0;}
 
     private long position() {
-        return 2 * sequence - (promoted ? 1 : 0);
+        return 2 * sequence - (promoted() ? 1 : 0);
     }
 
     Claimant withRank(Rank next) {
-        return next == rank ? this : new Claimant(next, sequence, application, rights, promoted);
+        return next == rank ? this : new Claimant(next, sequence, application, rights, promotedFrom);
     }
 
     @Override

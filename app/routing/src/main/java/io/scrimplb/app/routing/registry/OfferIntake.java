@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import java.util.HashMap;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
@@ -142,18 +143,22 @@ final class OfferIntake {
      * a contested route has the same winner before and after a restart.
      */
     private void putFilesBeforeContainers(String source, Map<String, List<Application>> byName) {
-        Set<String> files = new HashSet<>();
-        Set<String> containers = new LinkedHashSet<>();
-        byName.forEach((name, endpoints) -> (endpoints.get(0).isContainer() ? containers : files).add(name));
-        for (String container : containers) {
-            Offer offer = applications.offer(source, container);
-            if (offer != null && !files.isEmpty()) {
-                for (String host : offer.routes().hosts()) {
-                    applications.claims().giveWay(host, container, offer.rights(), files);
-                }
-            }
-        }
-    }
+Map<String, Claims> files = new HashMap<>();
+Map<String, Claims> containers = new HashMap<>();
+Set<String> hosts = new LinkedHashSet<>();
+byName.forEach((name, endpoints) -> {
+Offer offer = applications.offer(source, name);
+if (offer != null && endpoints.get(0).isContainer()) {
+containers.put(name, offer.rights());
+hosts.addAll(offer.routes().hosts());
+} else if (offer != null) {
+files.put(name, offer.rights());
+}
+});
+if (!files.isEmpty() && !containers.isEmpty()) {
+applications.claims().preferFiles(new FilePriority(files, containers), hosts);
+}
+}
 
     /** As {@link Registry#closePathsOf}. */
     void closePathsOf(SavedBackend backend) {
