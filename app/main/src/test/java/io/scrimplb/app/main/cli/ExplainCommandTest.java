@@ -67,7 +67,7 @@ class ExplainCommandTest {
                 List.of()));
         port = ":" + proxy.boundListeners().get("web").getPort();
         AdminStatus status = new AdminStatus(
-                "1", "lb", Duration.ZERO, false, 1, List.of(), List.of(), List.of(), List.of(), List.of());
+                "1", "lb", Duration.ZERO, false, 1, List.of(), List.of(), List.of(), List.of(), List.of(), List.of());
         server = TestAdminServer.start(
                 new AdminSettings(ANY_PORT, null, List::of),
                 new AdminSources(

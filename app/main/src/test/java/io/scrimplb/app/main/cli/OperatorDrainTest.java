@@ -227,7 +227,7 @@ class OperatorDrainTest {
                         null))
                 .toList();
         return new AdminStatus(
-                "1.0", "lb", Duration.ZERO, false, 1, members, List.of(), List.of(), List.of(), List.of());
+                "1.0", "lb", Duration.ZERO, false, 1, members, List.of(), List.of(), List.of(), List.of(), List.of());
     }
 
     private int run(String... flags) {

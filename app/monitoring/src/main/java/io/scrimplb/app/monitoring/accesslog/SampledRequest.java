@@ -3,6 +3,7 @@ package io.scrimplb.app.monitoring.accesslog;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.RequestSeverity;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +30,7 @@ public record SampledRequest(
         String url,
         int status,
         long durationNanos,
-        @Nullable String endpoint,
+        @Nullable InetSocketAddress endpoint,
         @Nullable String error,
         @Nullable String requestId,
         boolean slow,
@@ -61,12 +62,16 @@ public record SampledRequest(
                         : url(from, path),
                 from.status(),
                 from.firstByteNanos() < 0 ? from.totalNanos() : from.firstByteNanos(),
-                JsonLineFormat.address(from.backend()),
+                from.backend(),
                 from.error() == null ? null : from.error().label(),
                 from.requestId(),
                 severity == RequestSeverity.SLOW,
                 chosen ? from.clientAddress() : null,
                 place);
+    }
+
+    public @Nullable String endpointText() {
+        return JsonLineFormat.address(endpoint);
     }
 
     private static String url(AccessRecord from, String path) {

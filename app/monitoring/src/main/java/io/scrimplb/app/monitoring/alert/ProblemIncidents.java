@@ -3,7 +3,7 @@ package io.scrimplb.app.monitoring.alert;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
-import io.scrimplb.app.routing.registry.LeasedEndpoint;
+import io.scrimplb.app.routing.registry.LeaseStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.AddressText;
@@ -203,6 +203,9 @@ final class ProblemIncidents {
         return subject -> {
             // Only a new incident needs it.
             if (known.isEmpty()) {
+                for (LeaseStatus lease : status.leases()) {
+                    known.put(new Subject("member", lease.id()), lease.tenant());
+                }
                 for (MemberStatus member : status.members()) {
                     Claims claims = member.claims();
                     if (claims != null) {
@@ -217,10 +220,8 @@ final class ProblemIncidents {
                         .forEach(application ->
                                 known.put(Subject.application(application.name()), application.tenant()));
             }
-            return Optional.ofNullable(known.get(
-                            MEMBER_KINDS.contains(subject.kind()) ? new Subject("member", subject.name()) : subject))
-                    .or(() -> LeasedEndpoint.token(subject.name()))
-                    .orElse("");
+            return known.getOrDefault(
+                    MEMBER_KINDS.contains(subject.kind()) ? new Subject("member", subject.name()) : subject, "");
         };
     }
 }

@@ -11,7 +11,6 @@ import io.scrimplb.app.monitoring.report.FleetView;
 import io.scrimplb.app.monitoring.report.HostReport;
 import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
-import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
@@ -53,15 +52,15 @@ public final class MachineResource implements Feature, MembershipEvents {
         private boolean tunnelled;
         private boolean remote;
 
-        void add(String application, String address) {
+        void add(String application, EndpointStatus endpoint) {
             if (!application.equals(last)) {
                 last = application;
                 if (count++ < MAX_APPLICATIONS) {
                     first.add(application);
                 }
             }
-            tunnelled |= EndpointLabels.isInternal(address);
-            remote |= !address.equals(EndpointStatus.RESPONDS);
+            tunnelled |= endpoint.isInTunnel();
+            remote |= !endpoint.address().equals(EndpointStatus.RESPONDS);
         }
     }
 
@@ -109,7 +108,7 @@ public final class MachineResource implements Feature, MembershipEvents {
             application
                     .endpoints()
                     .forEach(endpoint -> offered.computeIfAbsent(endpoint.member(), first -> new Offered())
-                            .add(application.name(), endpoint.address()));
+                            .add(application.name(), endpoint));
         }
         Map<String, Instant> departures = fleet.departures();
         Map<String, String> balancersByBackend = balancersByBackend(status.members());

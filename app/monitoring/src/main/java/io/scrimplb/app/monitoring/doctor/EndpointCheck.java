@@ -5,7 +5,6 @@ import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
-import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.telemetry.EndpointFact;
@@ -113,7 +112,7 @@ final class EndpointCheck {
         Result found = results.get(endpoint.address());
         return found != null
                         && !endpoint.isHeld()
-                        && EndpointLabels.isInternal(endpoint.address())
+                        && endpoint.isInTunnel()
                         && endpoint.facts().containsKey(EndpointFact.EJECTED)
                 ? Result.REFUSED
                 : found;

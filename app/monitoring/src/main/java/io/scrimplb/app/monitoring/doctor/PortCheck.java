@@ -39,7 +39,7 @@ record PortCheck(PeerProbe others, String version) {
             if (listener.bound()
                     && !isLocal(listener.address())
                     && !listener.protocol().equals(ListenerStatus.HTTP3)) {
-                ListenPort port = ListenPort.parse(listener.name());
+                ListenPort port = listener.port();
                 (port.udp() ? udp : ports).add(port.number());
             }
         }

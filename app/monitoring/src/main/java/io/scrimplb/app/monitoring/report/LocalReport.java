@@ -28,6 +28,7 @@ import io.scrimplb.app.routing.traffic.TrafficStats;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.HashMap;
@@ -288,15 +289,15 @@ public final class LocalReport {
     }
 
     private static @Nullable String label(SampledRequest request, Map<String, EndpointStatus> endpoints) {
-        String address = request.endpoint();
-        EndpointStatus endpoint = endpoints.get(request.application() + ' ' + address);
+        InetSocketAddress address = request.endpoint();
+        EndpointStatus endpoint = endpoints.get(request.application() + ' ' + request.endpointText());
         return endpoint != null ? endpoint.label() : address == null ? null : EndpointLabels.ofUnknown(address);
     }
 
     /** @param log null if the entry is not for the log */
     private static RequestEntry entry(
             SampledRequest request, Map<String, EndpointStatus> endpoints, @Nullable LogQuery log) {
-        EndpointStatus endpoint = endpoints.get(request.application() + ' ' + request.endpoint());
+        EndpointStatus endpoint = endpoints.get(request.application() + ' ' + request.endpointText());
         InetAddress client = log != null && log.clients() ? request.client() : null;
         return new RequestEntry(
                 MILLIS.format(request.time()),
@@ -305,7 +306,7 @@ public final class LocalReport {
                 request.url(),
                 request.status(),
                 TrafficStats.rounded(request.durationNanos() / NANOS_PER_SECOND),
-                request.endpoint(),
+                request.endpointText(),
                 label(request, endpoints),
                 endpoint == null ? null : endpoint.member(),
                 request.error(),

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
-import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.routing.status.ProblemEntry;
@@ -141,6 +140,6 @@ public final class Overview {
                 || application.endpoints().stream()
                         .anyMatch(endpoint -> found.test(endpoint.label())
                                 || found.test(endpoint.machine())
-                                || (!EndpointLabels.isInternal(endpoint.address()) && found.test(endpoint.address())));
+                                || (!endpoint.isInTunnel() && found.test(endpoint.address())));
     }
 }

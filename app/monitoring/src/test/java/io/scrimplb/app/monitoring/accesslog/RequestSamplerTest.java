@@ -30,7 +30,7 @@ final class RequestSamplerTest {
 
         assertThat(requests.latest("blog")).singleElement().satisfies(request -> {
             assertThat(request.url()).isEqualTo("https://blog.example.com:8080/login");
-            assertThat(request.endpoint()).isEqualTo("10.0.0.3:3000");
+            assertThat(request.endpointText()).isEqualTo("10.0.0.3:3000");
             assertThat(request.requestId()).isEqualTo("req-1");
             assertThat(request.toString()).doesNotContain("secret");
         });

@@ -160,7 +160,7 @@ class AlertsTest {
         ApplicationStatus blog = new ApplicationStatus("blog", "http", List.of(), endpoints, null);
         List<ApplicationStatus> all = new ArrayList<>(ofTenants);
         all.add(blog);
-        return new AdminStatus("1", "lb", Duration.ZERO, true, 1, members, all, List.of(), List.of(), own);
+        return new AdminStatus("1", "lb", Duration.ZERO, true, 1, members, all, List.of(), List.of(), own, List.of());
     }
 
     private Webhook webhook(Format format, String token) {

@@ -10,6 +10,7 @@ import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -67,7 +68,8 @@ class EndpointCheckTest {
                 0,
                 Map.of(EndpointFact.EJECTED, Instant.EPOCH),
                 "",
-                new EndpointStatus.Origin("web1", "", ""));
+                new EndpointStatus.Origin("web1", "", ""),
+                new InetSocketAddress("100::1:2:3:4", 3000));
         var shop = new ApplicationStatus("shop", "https", List.of(), List.of(ejected), null);
 
         assertThat(EndpointCheck.run(List.of(application("blog", address), shop), Set.of("shop")))

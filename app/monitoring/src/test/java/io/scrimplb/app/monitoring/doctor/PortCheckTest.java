@@ -9,6 +9,7 @@ import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.routing.control.ListenerStatus;
+import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -196,7 +197,7 @@ class PortCheckTest {
 
     private List<Problem> check(PeerProbe view, int... ports) {
         List<ListenerStatus> listeners = Arrays.stream(ports)
-                .mapToObj(port -> new ListenerStatus("" + port, "0.0.0.0:" + port, "http", true))
+                .mapToObj(port -> new ListenerStatus(ListenPort.tcp(port), "0.0.0.0:" + port, "http", true))
                 .toList();
         return new PortCheck(view, "1.0").run(listeners, cluster.getLocalPort(), new Http3Check(new TreeMap<>()));
     }

@@ -9,6 +9,7 @@ import io.scrimplb.app.monitoring.accesslog.RequestLogs;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.membership.Member;
@@ -117,9 +118,10 @@ final class MonitoredBalancer {
                                 null))
                         .toList(),
                 applications,
-                List.of(new ListenerStatus("443", "*:443", "https", true)),
+                List.of(new ListenerStatus(ListenPort.tcp(443), "*:443", "https", true)),
                 List.of(),
-                problems);
+                problems,
+                List.of());
     }
 
     /** The system's time, but no two readings are equal and none is earlier than the one before. Thread-safe. */

@@ -36,6 +36,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -66,8 +67,18 @@ final class OverviewTest {
     }
 
     private static EndpointStatus endpoint(String address) {
+        URI uri = URI.create("//" + address);
         return new EndpointStatus(
-                "web1-1", address, 100, null, false, 0, Map.of(), "", new EndpointStatus.Origin("web1", "", ""));
+                "web1-1",
+                address,
+                100,
+                null,
+                false,
+                0,
+                Map.of(),
+                "",
+                new EndpointStatus.Origin("web1", "", ""),
+                new InetSocketAddress(uri.getHost(), uri.getPort()));
     }
 
     private void offer(String name, String... routes) {

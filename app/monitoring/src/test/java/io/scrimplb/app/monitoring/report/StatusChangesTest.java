@@ -78,7 +78,17 @@ final class StatusChangesTest {
 
         AdminStatus status() {
             return new AdminStatus(
-                    "1", "lb", Duration.ZERO, true, 1, members, applications, List.of(), certificates, problems);
+                    "1",
+                    "lb",
+                    Duration.ZERO,
+                    true,
+                    1,
+                    members,
+                    applications,
+                    List.of(),
+                    certificates,
+                    problems,
+                    List.of());
         }
     }
 

@@ -70,6 +70,7 @@ final class UsageLedgerTest {
                 List.copyOf(applications.values()),
                 List.of(),
                 List.of(),
+                List.of(),
                 List.of());
         ledger.observe(status, closed::contains, clock.millis(), nanos);
     }

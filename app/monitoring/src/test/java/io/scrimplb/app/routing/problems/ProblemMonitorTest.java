@@ -28,6 +28,7 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -111,7 +112,8 @@ final class ProblemMonitorTest {
                 0,
                 facts,
                 "",
-                new EndpointStatus.Origin("web1", "", ""));
+                new EndpointStatus.Origin("web1", "", ""),
+                new InetSocketAddress("192.168.1.10", port));
         applications.add(
                 new ApplicationStatus(name, "http", TestRoutes.of(":80 " + name + "/"), List.of(endpoint), null));
     }
@@ -201,8 +203,18 @@ final class ProblemMonitorTest {
                 false,
                 Claims.UNLIMITED));
         Map.of("vpn", "[100:0:0:0:0:0:0:1]:1", "game", "192.168.1.10:2").forEach((name, address) -> {
+            URI uri = URI.create("//" + address);
             var endpoint = new EndpointStatus(
-                    "web1-a", address, 100, null, false, 0, Map.of(), "", new EndpointStatus.Origin("web1", "", ""));
+                    "web1-a",
+                    address,
+                    100,
+                    null,
+                    false,
+                    0,
+                    Map.of(),
+                    "",
+                    new EndpointStatus.Origin("web1", "", ""),
+                    new InetSocketAddress(uri.getHost(), uri.getPort()));
             applications.add(new ApplicationStatus(name, "udp", TestRoutes.of(":8500 udp"), List.of(endpoint), null));
         });
 

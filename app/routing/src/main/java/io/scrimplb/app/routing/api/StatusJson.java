@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
@@ -81,7 +82,7 @@ public final class StatusJson {
                 writeApplication(out, application);
             }
             out.writeEndArray();
-            writeList(out, "listeners", status.listeners(), listener -> listener);
+            writeListeners(out, status.listeners());
             writeList(
                     out,
                     "certificates",
@@ -90,6 +91,19 @@ public final class StatusJson {
             writeList(out, "problems", status.problems(), ProblemEntry::of);
             out.writeEndObject();
         }
+    }
+
+    private static void writeListeners(JsonGenerator out, List<ListenerStatus> listeners) throws IOException {
+        out.writeArrayFieldStart("listeners");
+        for (ListenerStatus listener : listeners) {
+            out.writeStartObject();
+            out.writeStringField("name", listener.name());
+            out.writeStringField("address", listener.address());
+            out.writeStringField("protocol", listener.protocol());
+            out.writeBooleanField("bound", listener.bound());
+            out.writeEndObject();
+        }
+        out.writeEndArray();
     }
 
     private static <T> void writeList(JsonGenerator out, String field, List<T> elements, Function<T, Record> entry)

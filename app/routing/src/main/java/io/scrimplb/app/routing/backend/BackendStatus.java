@@ -95,7 +95,8 @@ final class BackendStatus implements MembershipEvents {
                         .map(problem -> problem.withMachine(
                                 ClusterIdentity.displayName(view.self().name())))
                         .sorted(Problem.ORDER)
-                        .toList());
+                        .toList(),
+                List.of());
     }
 
     private List<Problem> problems(List<Problem> others) {

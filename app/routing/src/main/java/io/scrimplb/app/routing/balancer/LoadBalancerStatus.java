@@ -14,6 +14,7 @@ import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.problems.ProblemMonitor;
 import io.scrimplb.app.routing.problems.ReportedProblems;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.routing.traffic.HighErrorRate;
 import io.scrimplb.proxy.ProxyEngine;
@@ -123,7 +124,8 @@ public final class LoadBalancerStatus implements Feature {
                 judged.applications(),
                 withHttp3(routed.listeners()),
                 served,
-                judged.problems());
+                judged.problems(),
+                routed.registry().leases());
     }
 
     /** A UDP port that HTTP/3 has not got is among the problems instead. */
@@ -132,7 +134,11 @@ public final class LoadBalancerStatus implements Feature {
         for (ListenerStatus listener : listeners) {
             all.add(listener);
             if (proxy.boundListeners().containsKey(listener.name() + "/http3")) {
-                all.add(new ListenerStatus(listener.name() + "/udp", listener.address(), ListenerStatus.HTTP3, true));
+                all.add(new ListenerStatus(
+                        new ListenPort(listener.port().number(), true),
+                        listener.address(),
+                        ListenerStatus.HTTP3,
+                        true));
             }
         }
         return all;

@@ -16,7 +16,6 @@ import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.model.schema.ValueOrigin;
 import io.scrimplb.app.routing.registry.ApplicationNames;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
-import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.RegistryStatus;
@@ -26,7 +25,9 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
+import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.seed.io.IpLiteral;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -208,8 +209,16 @@ public final class ChangeEffects {
         new TreeSet<>(decision.endpoints().keySet())
                 .stream()
                         .filter(address -> !present.contains(address))
-                        .forEach(address -> doubts.add(name + " currently has no endpoint "
-                                + EndpointLabels.ofUnknown(address) + "; the change will apply when it appears"));
+                        .forEach(address -> doubts.add(name + " currently has no endpoint " + label(address)
+                                + "; the change will apply when it appears"));
+    }
+
+    /** Returns the label for an address that an operator has written in a document. */
+    private static String label(String written) {
+        int colon = Math.max(0, written.lastIndexOf(':'));
+        boolean inTunnel =
+                TunnelAddress.is(IpLiteral.parse(written.substring(0, colon)).orElse(null));
+        return inTunnel ? "tunnel" + written.substring(colon) : written;
     }
 
     private void checkMember(String name, AdminState state) {

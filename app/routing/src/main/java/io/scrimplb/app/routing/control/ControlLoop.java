@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.control;
 
 import io.scrimplb.app.core.certificates.TlsMaterial;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
+import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.app.routing.registry.MemberChange;
 import io.scrimplb.app.routing.registry.MemberEvent;
 import io.scrimplb.app.routing.registry.Registry;
@@ -425,7 +426,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         ProxySpec spec = inForce;
         for (ListenerSpec listenerSpec : output.listens() ? spec.listeners() : List.<ListenerSpec>of()) {
             listeners.add(new ListenerStatus(
-                    listenerSpec.name(),
+                    ListenPort.of(listenerSpec),
                     listenerSpec.address().getAddress().getHostAddress() + ":"
                             + listenerSpec.address().getPort(),
                     protocol(listenerSpec),

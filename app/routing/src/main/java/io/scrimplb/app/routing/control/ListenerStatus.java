@@ -1,13 +1,19 @@
 package io.scrimplb.app.routing.control;
 
+import io.scrimplb.app.routing.registry.ListenPort;
+
 /**
  * A listener as the status shows it.
  *
- * @param name its port, such as {@code 443} or {@code 51820/udp}; also the metric label {@code listener}
  * @param protocol {@code http}, {@code https}, {@code http3}, {@code redirect} (to https), {@code tcp} or {@code udp}
  * @param bound whether it is open
  */
-public record ListenerStatus(String name, String address, String protocol, boolean bound) {
+public record ListenerStatus(ListenPort port, String address, String protocol, boolean bound) {
     /** The protocol of the UDP port of an https listener. Metrics count it under that listener. */
     public static final String HTTP3 = "http3";
+
+    /** Returns the name, such as {@code 443} or {@code 51820/udp}, which is also the metric label {@code listener}. */
+    public String name() {
+        return port.toString();
+    }
 }

@@ -5,7 +5,6 @@ import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
-import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.membership.Claims;
@@ -105,7 +104,7 @@ final class EndpointFindings {
         if (status.isUdp()
                 && member != null
                 && member.condition() == MemberStatus.Condition.AWAY
-                && EndpointLabels.isInternal(endpoint.address())) {
+                && endpoint.isInTunnel()) {
             silent = RoutingProblem.ENDPOINT_TUNNEL_GONE.about(application, named.label());
         }
         // The member knows best. But behind a NAT it would not help to listen on the other address.

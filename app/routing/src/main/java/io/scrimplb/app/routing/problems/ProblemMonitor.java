@@ -11,7 +11,6 @@ import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.problems.EndpointFindings.Judged;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
-import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.traffic.HighErrorRate;
@@ -164,15 +163,27 @@ public final class ProblemMonitor {
         all.removeIf(problem -> isWanted(problem, state.shared(), now));
         machineWithoutEngine(state.members())
                 .ifPresent(host -> all.replaceAll(problem -> blamingEngine(problem, host)));
-        Map<String, String> names = all.isEmpty()
-                ? Map.of()
-                : state.members().stream()
-                        .collect(Collectors.toMap(
-                                MemberStatus::handle, ReportedProblems::displayName, (one, same) -> one));
+        Map<String, String> names = all.isEmpty() ? Map.of() : displayNames(state);
         all.replaceAll(problem -> withDisplayNames(problem.withMachine(machine), names));
         problems.set(all);
         List<Problem> sorted = problems.get().stream().sorted(Problem.ORDER).toList();
         return new Result(judged, sorted);
+    }
+
+    /** Returns the names for member handles, and for tunnel addresses that have no label because no route leads to them. */
+    private Map<String, String> displayNames(State state) {
+        Map<String, String> names = new HashMap<>();
+        for (MemberStatus member : state.members()) {
+            names.putIfAbsent(member.handle(), ReportedProblems.displayName(member));
+        }
+        for (ApplicationStatus application : state.applications()) {
+            for (EndpointStatus endpoint : application.endpoints()) {
+                if (endpoint.isInTunnel() && labels.apply(endpoint.address()).equals(endpoint.address())) {
+                    names.put(endpoint.address(), endpoint.label());
+                }
+            }
+        }
+        return names;
     }
 
     /** Returns the name of a machine of the operator whose container engine does not answer, if there is one. */
@@ -226,11 +237,12 @@ public final class ProblemMonitor {
     private Optional<Problem> watch(
             ApplicationStatus application, EndpointStatus endpoint, Set<Watched> watched, Set<Watched> tried) {
         String address = endpoint.address();
+        InetSocketAddress socket = endpoint.socketAddress();
         boolean ofMember = !endpoint.machine().isEmpty();
         if (!endpoint.facts().isEmpty()
-                || address.indexOf(':') < 0
-                || EndpointLabels.isInternal(address)
-                || (ofMember && (address.startsWith("127.") || address.startsWith("[0:")))) {
+                || socket == null
+                || endpoint.isInTunnel()
+                || (ofMember && socket.getAddress().isLoopbackAddress())) {
             return Optional.empty();
         }
         Watched port = new Watched(address, application.isUdp());

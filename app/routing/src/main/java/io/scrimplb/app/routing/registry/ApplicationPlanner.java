@@ -203,7 +203,8 @@ final class ApplicationPlanner {
                         0,
                         Map.of(),
                         "",
-                        EndpointStatus.Origin.NONE.withDefinedIn(definedIn)));
+                        EndpointStatus.Origin.NONE.withDefinedIn(definedIn),
+                        null));
             }
             for (InetSocketAddress endpoint : offer.endpoints()) {
                 endpoints.add(new EndpointStatus(
@@ -216,7 +217,8 @@ final class ApplicationPlanner {
                         Map.of(),
                         name.equals(Integer.toString(endpoint.getPort())) ? "" : name,
                         origins.getOrDefault(offer.source(), EndpointStatus.Origin.NONE)
-                                .withDefinedIn(definedIn)));
+                                .withDefinedIn(definedIn),
+                        endpoint));
             }
         }
         endpoints.sort(Comparator.comparing(EndpointStatus::member).thenComparing(EndpointStatus::address));

@@ -48,10 +48,10 @@ record AssignedRoutes(
                             next.routesByPort().getOrDefault(port, List.of()))
                     .keys(RouteSpec::upstream));
         }
-        Map<String, List<RouteSpec>> routes = next.routesOf(changed);
+        Map<String, Map<Integer, List<RouteSpec>>> routes = next.routesOf(changed);
         Map<String, RouteList> byApplication = new HashMap<>(previous == null ? Map.of() : previous.byApplication);
         for (String name : changed) {
-            var list = new RouteList(connections.getOrDefault(name, List.of()), routes.getOrDefault(name, List.of()));
+            var list = new RouteList(connections.getOrDefault(name, List.of()), routes.getOrDefault(name, Map.of()));
             byApplication.compute(name, (same, old) -> list.isEmpty() ? null : list);
         }
         return new AssignedRoutes(basis, next, connections, byApplication);

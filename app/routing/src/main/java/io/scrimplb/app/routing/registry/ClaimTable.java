@@ -1,7 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.model.application.Route;
-import io.scrimplb.membership.Claims;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -107,38 +106,42 @@ final class ClaimTable {
      *
      * @param ofContainers the hosts that the containers claim
      */
-void preferFiles(FilePriority priority, Set<String> ofContainers) {
-for (String host : ofContainers) {
-moveFilesForward(host, priority);
-}
-for (ListenPort port : List.copyOf(ports.keySet())) {
-if (Objects.requireNonNull(ports.get(port)).hasRawClaims()) {
-unshare();
-if (Objects.requireNonNull(ports.get(port)).preferFiles(priority, ofContainers, this::at)) {
-sequence++;
-}
-}
-}
-}
+    void preferFiles(FilePriority priority, Set<String> ofContainers) {
+        for (String host : ofContainers) {
+            moveFilesForward(host, priority);
+        }
+        for (ListenPort port : List.copyOf(ports.keySet())) {
+            if (Objects.requireNonNull(ports.get(port)).hasRawClaims()) {
+                unshare();
+                if (Objects.requireNonNull(ports.get(port)).preferFiles(priority, ofContainers, this::at)) {
+                    sequence++;
+                }
+            }
+        }
+    }
 
     /**
      * For each path that a container claims on a host, moves the files of the same owner directly in front of it, in their
      * existing order. No claim moves back, so nobody else who waits for the path can get it this way.
      */
-private void moveFilesForward(String host, FilePriority priority) {
-for (RouteClaim claim : at(host)) {
-Claimant container = claim.claimant();
-if (!priority.isContainer(container) || container.promoted()) { continue; }
-for (RouteClaim other : at(host)) {
-if (priority.isFile(other.claimant()) && other.claimant().compareTo(container) > 0 && other.isPeerOf(claim)) {
-List<String> contested = common(other.paths(), claim.paths());
-if (!contested.isEmpty()) {
-move(host, other, contested, other.claimant().inFrontOf(container));
-}
-}
-}
-}
-}
+    private void moveFilesForward(String host, FilePriority priority) {
+        for (RouteClaim claim : at(host)) {
+            Claimant container = claim.claimant();
+            if (!priority.isContainer(container) || container.promoted()) {
+                continue;
+            }
+            for (RouteClaim other : at(host)) {
+                if (priority.isFile(other.claimant())
+                        && other.claimant().compareTo(container) > 0
+                        && other.isPeerOf(claim)) {
+                    List<String> contested = common(other.paths(), claim.paths());
+                    if (!contested.isEmpty()) {
+                        move(host, other, contested, other.claimant().inFrontOf(container));
+                    }
+                }
+            }
+        }
+    }
 
     /** Gives some paths of a claim another position. Its other paths keep theirs. */
     private void move(String host, RouteClaim claim, List<String> paths, Claimant position) {

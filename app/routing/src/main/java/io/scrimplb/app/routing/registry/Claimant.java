@@ -15,7 +15,8 @@ import java.util.Comparator;
 record Claimant(Rank rank, long sequence, String application, Claims rights, long promotedFrom)
         implements Comparable<Claimant> {
     private static final Comparator<Claimant> ORDER = Comparator.comparing(Claimant::rank)
-            .thenComparingLong(Claimant::position).thenComparingLong(Claimant::promotedFrom)
+            .thenComparingLong(Claimant::position)
+            .thenComparingLong(Claimant::promotedFrom)
             .thenComparing(Claimant::application);
 
     /** Who stands behind a claim. A better rank wins, even if it came later. */
@@ -66,9 +67,12 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, lon
     }
 
     Claimant inFrontOf(Claimant other) {
-        return new Claimant(rank, other.sequence, application, rights, promoted() ? promotedFrom : sequence);}
+        return new Claimant(rank, other.sequence, application, rights, promoted() ? promotedFrom : sequence);
+    }
 
-boolean promoted() {return promotedFrom != 0;}
+    boolean promoted() {
+        return promotedFrom != 0;
+    }
 
     private long position() {
         return 2 * sequence - (promoted() ? 1 : 0);

@@ -1,10 +1,11 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.proxy.spec.TunnelAddress;
+import java.net.InetSocketAddress;
+
 /** What people call endpoints. They never read the invented address of an endpoint behind a tunnel. Stateless. */
 public final class EndpointLabels {
-    /** How the text of every {@link io.scrimplb.proxy.spec.TunnelAddress} begins. */
-    static final String TUNNEL = "[100:";
-
     private EndpointLabels() {}
 
     /**
@@ -13,21 +14,15 @@ public final class EndpointLabels {
      * @param machine empty if no member offers it
      * @param name of a container, a directory or a socket; empty if it is only a port
      */
-    public static String of(String machine, String address, String name) {
-        int colon = address.lastIndexOf(':');
-        if (machine.isEmpty()) {
-            return name.isEmpty() ? ofUnknown(address) : name;
+    public static String of(String machine, InetSocketAddress address, String name) {
+        if (!name.isEmpty()) {
+            return (machine + " " + name).strip();
         }
-        return name.isEmpty() && colon >= 0 ? machine + address.substring(colon) : (machine + " " + name).strip();
+        return machine.isEmpty() ? ofUnknown(address) : machine + ":" + address.getPort();
     }
 
     /** For an address that belongs to no endpoint any more. */
-    public static String ofUnknown(String address) {
-        return isInternal(address) ? "tunnel" + address.substring(address.lastIndexOf(':')) : address;
-    }
-
-    /** Whether an address is an invented one. */
-    public static boolean isInternal(String address) {
-        return address.startsWith(TUNNEL);
+    public static String ofUnknown(InetSocketAddress address) {
+        return TunnelAddress.is(address.getAddress()) ? "tunnel:" + address.getPort() : AddressText.of(address);
     }
 }

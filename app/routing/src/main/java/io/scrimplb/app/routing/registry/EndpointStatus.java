@@ -1,8 +1,10 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
+import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.EnumMap;
 import java.util.Map;
@@ -17,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param facts what speaks against it, and since when; not known to the registry
  * @param name what its member calls it, such as the name of a container; empty if it is only a port
  * @param origin where it runs, for people
+ * @param socketAddress what {@code address} stands for; null if there is nothing to connect to
  */
 public record EndpointStatus(
         String member,
@@ -27,7 +30,8 @@ public record EndpointStatus(
         int inFlight,
         Map<EndpointFact, Instant> facts,
         String name,
-        Origin origin) {
+        Origin origin,
+        @Nullable InetSocketAddress socketAddress) {
     /**
      * @param machine name of the member's machine; empty for a static address and a lease
      * @param target the directory or socket that the member serves at this port; empty if it is none
@@ -51,7 +55,7 @@ public record EndpointStatus(
             int inFlight,
             Map<EndpointFact, Instant> facts,
             String name) {
-        this(member, address, weight, version, suspected, inFlight, facts, name, Origin.NONE);
+        this(member, address, weight, version, suspected, inFlight, facts, name, Origin.NONE, null);
     }
 
     /** In place of the address of an application that has none, because a filter answers all requests. */
@@ -92,8 +96,17 @@ public record EndpointStatus(
 
     /** What people read in place of its address; see {@link EndpointLabels#of}. */
     public String label() {
-        return EndpointLabels.of(
-                ClusterIdentity.displayName(machine()), address, origin.target().isEmpty() ? name : origin.target());
+        String machine = ClusterIdentity.displayName(machine());
+        String shown = origin.target().isEmpty() ? name : origin.target();
+        if (socketAddress != null) {
+            return EndpointLabels.of(machine, socketAddress, shown);
+        }
+        return machine.isEmpty() && shown.isEmpty() ? address : (machine + " " + shown).strip();
+    }
+
+    /** Returns whether the endpoint is reached through a tunnel, in which case its address means nothing to people. */
+    public boolean isInTunnel() {
+        return socketAddress != null && TunnelAddress.is(socketAddress.getAddress());
     }
 
     /** The same with the directory or socket that is served at its port. */
@@ -107,7 +120,8 @@ public record EndpointStatus(
                 inFlight,
                 facts,
                 name,
-                new Origin(machine(), target, origin.definedIn()));
+                new Origin(machine(), target, origin.definedIn()),
+                socketAddress);
     }
 
     /** The same for an endpoint at which nothing listens, although the proxy has not noticed it. */
@@ -115,11 +129,21 @@ public record EndpointStatus(
         Map<EndpointFact, Instant> more = new EnumMap<>(EndpointFact.class);
         more.put(EndpointFact.UNHEALTHY, since);
         more.putAll(facts);
-        return new EndpointStatus(member, address, weight, version, suspected, inFlight, more, name, origin);
+        return new EndpointStatus(
+                member, address, weight, version, suspected, inFlight, more, name, origin, socketAddress);
     }
 
     EndpointStatus with(UpstreamCondition.OfEndpoint condition) {
         return new EndpointStatus(
-                member, address, weight, version, suspected, condition.inFlight(), condition.facts(), name, origin);
+                member,
+                address,
+                weight,
+                version,
+                suspected,
+                condition.inFlight(),
+                condition.facts(),
+                name,
+                origin,
+                socketAddress);
     }
 }

@@ -13,13 +13,14 @@ import java.util.Set;
  * An application that was announced without a backend process, as the status shows it.
  *
  * @param id as in {@link LeasedEndpoint}; also the member of its endpoint
+ * @param tenant the tenant whose token created the lease; empty for the operator
  * @param application what it is called here; empty if it was left out
  * @param hosts those that it may have, in lower case
  * @param allRoutes routes of all endpoints with the application's name; must not change
  * @param problems what it asked for and does not get, one line each
  */
 public record LeaseStatus(
-        String id, String application, Set<String> hosts, List<Route> allRoutes, List<String> problems) {
+        String id, String tenant, String application, Set<String> hosts, List<Route> allRoutes, List<String> problems) {
     static LeaseStatus of(
             LeasedEndpoint known,
             ApplicationTable applications,
@@ -45,7 +46,7 @@ public record LeaseStatus(
                 hosts = offer.routes().hosts();
             }
         }
-        return new LeaseStatus(known.id(), name, hosts, routes.of(name), all);
+        return new LeaseStatus(known.id(), known.facts().claims().tenant(), name, hosts, routes.of(name), all);
     }
 
     public LeaseStatus {

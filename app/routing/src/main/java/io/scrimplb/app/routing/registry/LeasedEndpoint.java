@@ -8,7 +8,6 @@ import io.scrimplb.membership.MemberFacts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.util.Optional;
 import java.util.TreeSet;
 
 /**
@@ -51,12 +50,5 @@ public record LeasedEndpoint(String id, InetAddress address, Application applica
 
     static String owner(Claims claims) {
         return String.join(" ", new TreeSet<>(claims.domains())) + claims.ports();
-    }
-
-    /** The same text for all sources of offers with such tokens that allow the same; empty for others. */
-    public static Optional<String> token(String source) {
-        return source.indexOf(MARK) >= 0 && source.indexOf(TOKEN) >= 0
-                ? Optional.of(source.substring(source.indexOf(TOKEN)))
-                : Optional.empty();
     }
 }

@@ -2,6 +2,8 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.proxy.spec.ListenerSpec;
+import io.scrimplb.proxy.spec.UdpListenerSpec;
 
 /** A port for clients. A TCP port and a UDP port with the same number are two ports. TCP sorts first. */
 public record ListenPort(int number, boolean udp) implements Comparable<ListenPort> {
@@ -23,10 +25,8 @@ public record ListenPort(int number, boolean udp) implements Comparable<ListenPo
         return of(route.port(), route.kind());
     }
 
-    /** @param listener as {@link #toString} writes it */
-    public static ListenPort parse(String listener) {
-        boolean udp = listener.endsWith(UDP);
-        return new ListenPort(Integer.parseInt(listener, 0, listener.length() - (udp ? UDP.length() : 0), 10), udp);
+    public static ListenPort of(ListenerSpec listener) {
+        return new ListenPort(listener.address().getPort(), listener instanceof UdpListenerSpec);
     }
 
     @Override

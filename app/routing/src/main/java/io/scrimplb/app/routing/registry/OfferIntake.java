@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.registry;
 
-import java.util.HashMap;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
@@ -11,7 +10,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -143,22 +142,22 @@ final class OfferIntake {
      * a contested route has the same winner before and after a restart.
      */
     private void putFilesBeforeContainers(String source, Map<String, List<Application>> byName) {
-Map<String, Claims> files = new HashMap<>();
-Map<String, Claims> containers = new HashMap<>();
-Set<String> hosts = new LinkedHashSet<>();
-byName.forEach((name, endpoints) -> {
-Offer offer = applications.offer(source, name);
-if (offer != null && endpoints.get(0).isContainer()) {
-containers.put(name, offer.rights());
-hosts.addAll(offer.routes().hosts());
-} else if (offer != null) {
-files.put(name, offer.rights());
-}
-});
-if (!files.isEmpty() && !containers.isEmpty()) {
-applications.claims().preferFiles(new FilePriority(files, containers), hosts);
-}
-}
+        Map<String, Claims> files = new HashMap<>();
+        Map<String, Claims> containers = new HashMap<>();
+        Set<String> hosts = new LinkedHashSet<>();
+        byName.forEach((name, endpoints) -> {
+            Offer offer = applications.offer(source, name);
+            if (offer != null && endpoints.get(0).isContainer()) {
+                containers.put(name, offer.rights());
+                hosts.addAll(offer.routes().hosts());
+            } else if (offer != null) {
+                files.put(name, offer.rights());
+            }
+        });
+        if (!files.isEmpty() && !containers.isEmpty()) {
+            applications.claims().preferFiles(new FilePriority(files, containers), hosts);
+        }
+    }
 
     /** As {@link Registry#closePathsOf}. */
     void closePathsOf(SavedBackend backend) {

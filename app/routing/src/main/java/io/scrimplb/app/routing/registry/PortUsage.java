@@ -1,9 +1,8 @@
 package io.scrimplb.app.routing.registry;
 
-import java.util.function.Function;
-import java.util.ArrayList;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.registry.RegistryProblem.Obstacle;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
@@ -12,6 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -201,44 +201,59 @@ final class PortUsage {
      * Changes the protocol of the port, or of some of its hosts, where a file is next in line and only containers of the same
      * source need the current protocol. Returns whether anything has changed.
      */
-boolean preferFiles(FilePriority priority, Set<String> hosts, Function<String, List<RouteClaim>> claimsAt) {
-boolean changed = isInUse() && !policy.isHttpOnly(port) && changeUse(priority);
-if (decrypts()) {
-for (String host : hosts) {
-changed |= changeUse(priority, host, claimsAt.apply(host));
-}
-}
-return changed;
-}
+    boolean preferFiles(FilePriority priority, Set<String> hosts, Function<String, List<RouteClaim>> claimsAt) {
+        boolean changed = isInUse() && !policy.isHttpOnly(port) && changeUse(priority);
+        if (decrypts()) {
+            for (String host : hosts) {
+                changed |= changeUse(priority, host, claimsAt.apply(host));
+            }
+        }
+        return changed;
+    }
 
-private boolean changeUse(FilePriority priority) {
-List<Claimant> served = new ArrayList<>();
-TreeMap<Claimant, Route.Kind> waiting = new TreeMap<>();
-byKind.forEach((kind, claimants) -> {
-Route.Kind needed = kind == Route.Kind.PASSTHROUGH && policy.tls().terminates(number) ? Route.Kind.HTTP : kind;
-for (Claimant claimant : claimants.keySet()) {
-if (needed == use) { served.add(claimant); }
-else if (!priority.isContainer(claimant)) { waiting.put(claimant, needed); }
-}
-});
-if (waiting.isEmpty() || !priority.displaces(waiting.firstKey(), served)) { return false; }
-use = waiting.firstEntry().getValue();
-settle();
-return true;
-}
+    private boolean changeUse(FilePriority priority) {
+        List<Claimant> served = new ArrayList<>();
+        TreeMap<Claimant, Route.Kind> waiting = new TreeMap<>();
+        byKind.forEach((kind, claimants) -> {
+            Route.Kind needed =
+                    kind == Route.Kind.PASSTHROUGH && policy.tls().terminates(number) ? Route.Kind.HTTP : kind;
+            for (Claimant claimant : claimants.keySet()) {
+                if (needed == use) {
+                    served.add(claimant);
+                } else if (!priority.isContainer(claimant)) {
+                    waiting.put(claimant, needed);
+                }
+            }
+        });
+        if (waiting.isEmpty() || !priority.displaces(waiting.firstKey(), served)) {
+            return false;
+        }
+        use = waiting.firstEntry().getValue();
+        settle();
+        return true;
+    }
 
-private boolean changeUse(FilePriority priority, String host, List<RouteClaim> claims) {
-List<Claimant> served = new ArrayList<>();
-List<Claimant> waiting = new ArrayList<>();
-for (RouteClaim claim : claims) {
-if (claim.port() != number || claim.kind().takesWholePort()) { continue; }
-if (forwards(claim.kind(), host)) { served.add(claim.claimant()); }
-else if (!priority.isContainer(claim.claimant())) { waiting.add(claim.claimant()); }
-}
-if (waiting.isEmpty() || !priority.displaces(waiting.get(0), served)) { return false; }
-if (!passedOn.remove(host)) { passedOn.add(host); }
-return true;
-}
+    private boolean changeUse(FilePriority priority, String host, List<RouteClaim> claims) {
+        List<Claimant> served = new ArrayList<>();
+        List<Claimant> waiting = new ArrayList<>();
+        for (RouteClaim claim : claims) {
+            if (claim.port() != number || claim.kind().takesWholePort()) {
+                continue;
+            }
+            if (forwards(claim.kind(), host)) {
+                served.add(claim.claimant());
+            } else if (!priority.isContainer(claim.claimant())) {
+                waiting.add(claim.claimant());
+            }
+        }
+        if (waiting.isEmpty() || !priority.displaces(waiting.get(0), served)) {
+            return false;
+        }
+        if (!passedOn.remove(host)) {
+            passedOn.add(host);
+        }
+        return true;
+    }
 
     /** The application that gets all that arrives at the port, if one does. */
     Optional<String> wholeHolder() {

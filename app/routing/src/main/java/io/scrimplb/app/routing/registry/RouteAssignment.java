@@ -22,7 +22,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -51,6 +50,7 @@ final class RouteAssignment {
     private final ReservedPorts reservedPorts;
     private final Optional<String> console;
     private final SortedMap<Integer, List<RouteSpec>> routesByPort = new TreeMap<>();
+    private final SortedMap<Integer, List<PassthroughSpec>> passthroughsByPort = new TreeMap<>();
     private final List<PassthroughSpec> passthroughs = new ArrayList<>();
     /** Claims that an application did not get, by application and reason. */
     private final Map<String, Map<Obstacle, Loss>> losses = new HashMap<>();
@@ -134,8 +134,7 @@ final class RouteAssignment {
                 .sorted()
                 .forEach(host -> assignment.blockWildcards(host, List.of()));
         assignment.console.ifPresent(host -> assignment.routeConsole(host, policy.claims()));
-        assignment.passthroughs.sort(Comparator.comparingInt((PassthroughSpec one) -> Integer.parseInt(one.listener()))
-                .thenComparing(PassthroughSpec::host));
+        assignment.passthroughsByPort.forEach((port, ofPort) -> assignment.passthroughs.addAll(ofPort));
         assignment.earlier.clear();
         return assignment;
     }
@@ -159,19 +158,31 @@ final class RouteAssignment {
         return routesByPort;
     }
 
-    /** The routes of some applications, by application. */
-    Map<String, List<RouteSpec>> routesOf(Set<String> applications) {
-        return applications.isEmpty()
-                ? Map.of()
-                : routesByPort.values().stream()
-                        .flatMap(List::stream)
-                        .filter(route -> applications.contains(route.upstream()))
-                        .collect(Collectors.groupingBy(RouteSpec::upstream));
+    /** Returns the routes of some applications, by application and port. */
+    Map<String, Map<Integer, List<RouteSpec>>> routesOf(Set<String> applications) {
+        if (applications.isEmpty()) {
+            return Map.of();
+        }
+        Map<String, Map<Integer, List<RouteSpec>>> found = new HashMap<>();
+        routesByPort.forEach((port, routes) -> {
+            for (RouteSpec route : routes) {
+                if (applications.contains(route.upstream())) {
+                    found.computeIfAbsent(route.upstream(), name -> new TreeMap<>())
+                            .computeIfAbsent(port, first -> new ArrayList<>())
+                            .add(route);
+                }
+            }
+        });
+        return found;
     }
 
     /** In the order of ports and hosts. */
     List<PassthroughSpec> passthroughs() {
         return passthroughs;
+    }
+
+    SortedMap<Integer, List<PassthroughSpec>> passthroughsByPort() {
+        return passthroughsByPort;
     }
 
     /** One route for each host on which something is closed for an application. */
@@ -430,7 +441,9 @@ final class RouteAssignment {
                 }
             }
             case PASSTHROUGH ->
-                passthroughs.add(new PassthroughSpec(Integer.toString(claim.port()), host, application));
+                passthroughsByPort
+                        .computeIfAbsent(claim.port(), port -> new ArrayList<>())
+                        .add(new PassthroughSpec(Integer.toString(claim.port()), host, application));
             case TCP, UDP -> {
                 // See PortUsage.wholeHolder.
             }

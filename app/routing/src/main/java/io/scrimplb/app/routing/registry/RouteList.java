@@ -18,21 +18,34 @@ import java.util.stream.Collectors;
  * because they would need more memory than the {@link RouteSpec}s, which share their lists of paths. Immutable.
  */
 final class RouteList extends AbstractList<Route> implements RandomAccess {
-    static final RouteList NONE = new RouteList(List.of(), List.of());
+    static final RouteList NONE = new RouteList(List.of(), Map.of());
 
     private final List<Route> connections;
     private final List<RouteSpec> routes;
     /** Number of routes up to and including each spec. */
     private final int[] ends;
 
-    RouteList(List<Route> connections, List<RouteSpec> routes) {
+    /** The port of each spec. */
+    private final int[] ports;
+
+    RouteList(List<Route> connections, Map<Integer, List<RouteSpec>> routesByPort) {
         this.connections = List.copyOf(connections);
-        this.routes = List.copyOf(routes);
+        List<RouteSpec> all = new ArrayList<>();
+        for (List<RouteSpec> ofPort : routesByPort.values()) {
+            all.addAll(ofPort);
+        }
+        routes = List.copyOf(all);
         ends = new int[routes.size()];
+        ports = new int[routes.size()];
+        int index = 0;
         int end = 0;
-        for (int i = 0; i < ends.length; i++) {
-            end += routes.get(i).pathPrefixes().size();
-            ends[i] = end;
+        for (var ofPort : routesByPort.entrySet()) {
+            for (RouteSpec route : ofPort.getValue()) {
+                end += route.pathPrefixes().size();
+                ends[index] = end;
+                ports[index] = ofPort.getKey();
+                index++;
+            }
         }
     }
 
@@ -43,10 +56,12 @@ final class RouteList extends AbstractList<Route> implements RandomAccess {
                 .ifPresent(holder -> connections
                         .computeIfAbsent(holder, name -> new ArrayList<>())
                         .add(Route.wholePort(port.number(), port.udp()))));
-        for (PassthroughSpec passed : assignment.passthroughs()) {
-            connections
-                    .computeIfAbsent(passed.upstream(), name -> new ArrayList<>())
-                    .add(new Route(Route.Kind.PASSTHROUGH, Integer.parseInt(passed.listener()), passed.host(), ""));
+        for (var ofPort : assignment.passthroughsByPort().entrySet()) {
+            for (PassthroughSpec passed : ofPort.getValue()) {
+                connections
+                        .computeIfAbsent(passed.upstream(), name -> new ArrayList<>())
+                        .add(new Route(Route.Kind.PASSTHROUGH, ofPort.getKey(), passed.host(), ""));
+            }
         }
         return connections;
     }
@@ -70,10 +85,7 @@ final class RouteList extends AbstractList<Route> implements RandomAccess {
         RouteSpec spec = routes.get(route);
         int path = position - (route == 0 ? 0 : ends[route - 1]);
         return new Route(
-                Route.Kind.HTTP,
-                Integer.parseInt(spec.listener()),
-                spec.host(),
-                spec.pathPrefixes().get(path));
+                Route.Kind.HTTP, ports[route], spec.host(), spec.pathPrefixes().get(path));
     }
 
     @Override

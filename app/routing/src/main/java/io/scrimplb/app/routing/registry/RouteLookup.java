@@ -34,11 +34,13 @@ final class RouteLookup {
     record Target(String application, ListenPort port, String url, boolean byDefault, boolean byShorterPath) {}
 
     private final Map<ListenPort, ListenerSpec> listeners = new HashMap<>();
-    private final Map<ListenPort, Map<String, List<Entry>>> entries = new HashMap<>();
+
+    /** The entries by listener name and host. */
+    private final Map<String, Map<String, List<Entry>>> entries = new HashMap<>();
 
     RouteLookup(ProxySpec spec) {
         for (ListenerSpec listener : spec.listeners()) {
-            listeners.put(ListenPort.parse(listener.name()), listener);
+            listeners.put(ListenPort.of(listener), listener);
             if (listener instanceof TcpListenerSpec tcp) {
                 add(tcp.name(), Claims.ANY_DOMAIN, new Entry(Route.Kind.TCP, ROOT, tcp.upstream(), false));
             } else if (listener instanceof UdpListenerSpec udp) {
@@ -57,7 +59,7 @@ final class RouteLookup {
     }
 
     private void add(String listener, String host, Entry entry) {
-        entries.computeIfAbsent(ListenPort.parse(listener), port -> new HashMap<>())
+        entries.computeIfAbsent(listener, name -> new HashMap<>())
                 .computeIfAbsent(host, first -> new ArrayList<>())
                 .add(entry);
     }
@@ -67,11 +69,11 @@ final class RouteLookup {
     }
 
     Set<String> hosts(ListenPort port) {
-        return entries.getOrDefault(port, Map.of()).keySet();
+        return entries.getOrDefault(port.toString(), Map.of()).keySet();
     }
 
     private List<Entry> at(ListenPort port, String host) {
-        return entries.getOrDefault(port, Map.of()).getOrDefault(host, List.of());
+        return entries.getOrDefault(port.toString(), Map.of()).getOrDefault(host, List.of());
     }
 
     /** Whether the other spec has the same listener, and the same routes for exactly this host. */

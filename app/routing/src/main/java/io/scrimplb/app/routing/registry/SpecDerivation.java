@@ -14,7 +14,6 @@ import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
-import io.scrimplb.proxy.spec.PassthroughSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RespondSpec;
@@ -88,9 +87,9 @@ final class SpecDerivation {
             open(port, ports);
         });
         routes.addAll(new RedirectPortRoutes(policy, assignment, table.applications(), findings).derive());
-        for (PassthroughSpec passed : assignment.passthroughs()) {
+        for (int port : assignment.passthroughsByPort().keySet()) {
 
-            open(Integer.parseInt(passed.listener()), ports);
+            open(port, ports);
         }
     }
 

@@ -6,17 +6,21 @@ import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.spec.UpstreamSpec;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
 /** The {@linkplain EndpointLabels labels} of the endpoints behind tunnels, for where only the address is known. Thread-safe; takes no lock. */
 public final class TunnelLabels {
-    private volatile Map<String, String> present = Map.of();
+    /** Requests, counters and problems may outlast their endpoint, so this many labels of former endpoints are kept. */
+    private static final int MAX_FORMER = 256;
 
-    /** Requests may outlast their endpoint. */
-    private volatile Map<String, String> before = Map.of();
+    /** The labels by address. Current endpoints come first, followed by those that were removed most recently. */
+    private volatile Map<String, String> labels = Map.of();
+
+    /** The number of current endpoints in {@link #labels}. */
+    private int current;
 
     private List<UpstreamSpec> followed = List.of();
 
@@ -36,7 +40,7 @@ public final class TunnelLabels {
                 .noneMatch(endpoint -> TunnelAddress.is(endpoint.address().getAddress()))) {
             return;
         }
-        Map<String, String> next = new HashMap<>();
+        Map<String, String> next = new LinkedHashMap<>();
         for (UpstreamSpec upstream : spec.upstreams()) {
             for (EndpointSpec endpoint : upstream.endpoints()) {
                 if (TunnelAddress.is(endpoint.address().getAddress())) {
@@ -47,23 +51,24 @@ public final class TunnelLabels {
                             address,
                             EndpointLabels.of(
                                     machines.getOrDefault(endpoint.member(), endpoint.member()),
-                                    address,
+                                    endpoint.address(),
                                     plain ? "" : endpoint.name()));
                 }
             }
         }
-        if (!next.equals(present)) {
-            before = present;
-            present = next;
+        // The endpoints of the previous spec are always kept, however many of them disappear at once.
+        int limit = next.size() + Math.max(current, MAX_FORMER);
+        current = next.size();
+        for (Map.Entry<String, String> former : labels.entrySet()) {
+            if (next.size() < limit) {
+                next.putIfAbsent(former.getKey(), former.getValue());
+            }
         }
+        labels = next;
     }
 
     /** The label for an invented address. Any other stays as it is. */
     public String of(String address) {
-        if (!EndpointLabels.isInternal(address)) {
-            return address;
-        }
-        String label = present.getOrDefault(address, before.get(address));
-        return label == null ? EndpointLabels.ofUnknown(address) : label;
+        return labels.getOrDefault(address, address);
     }
 }

@@ -4,6 +4,7 @@ import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.LeaseStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import java.time.Duration;
 import java.util.List;
@@ -28,12 +29,14 @@ public record AdminStatus(
         List<ApplicationStatus> applications,
         List<ListenerStatus> listeners,
         List<CertificateStatus> certificates,
-        List<Problem> problems) {
+        List<Problem> problems,
+        List<LeaseStatus> leases) {
     public AdminStatus {
         members = List.copyOf(members);
         applications = List.copyOf(applications);
         listeners = List.copyOf(listeners);
         certificates = List.copyOf(certificates);
         problems = List.copyOf(problems);
+        leases = List.copyOf(leases);
     }
 }

@@ -37,7 +37,8 @@ final class ExplainAdviceTest {
                         new ApplicationStatus("db", "tcp", TestRoutes.of(":5432 tcp"), List.of(), null)),
                 List.of(),
                 List.of(),
-                List.of(problems));
+                List.of(problems),
+                List.of());
         HypotheticalRequest request = HypotheticalRequest.of(url, "GET", List.of(), InetAddress.getLoopbackAddress());
         Explanation unknown = new Explanation(
                 url,

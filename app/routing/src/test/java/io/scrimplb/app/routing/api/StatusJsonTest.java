@@ -11,6 +11,7 @@ import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
@@ -65,7 +66,7 @@ class StatusJsonTest {
                             ""),
                     new ApplicationStatus(
                             "shop", null, List.of(), List.of(), Instant.EPOCH, 0, RolloutStatus.NONE, "")),
-            List.of(new ListenerStatus("80", "0.0.0.0:80", "http", true)),
+            List.of(new ListenerStatus(ListenPort.tcp(80), "0.0.0.0:80", "http", true)),
             List.of(
                     new CertificateStatus(
                             "/etc/ssl/chain.pem",
@@ -83,7 +84,8 @@ class StatusJsonTest {
                             null,
                             TestProblems.of("certificate", "does not resolve"),
                             null)),
-            List.of(TestProblems.of(Subject.application("x"), "y \"z\"\n", Instant.EPOCH)));
+            List.of(TestProblems.of(Subject.application("x"), "y \"z\"\n", Instant.EPOCH)),
+            List.of());
 
     private static MemberStatus member(String id, MemberStatus.Condition condition, @Nullable Claims claims) {
         return new MemberStatus(id, "web-" + id, "web", Role.BACKEND, "10.0.0.2:9999", condition, false, claims);

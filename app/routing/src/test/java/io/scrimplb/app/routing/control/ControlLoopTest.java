@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTimeout;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
+import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.app.routing.registry.MemberChange;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.SavedBackend;
@@ -139,7 +140,7 @@ class ControlLoopTest {
         assertThat(applied).hasSize(1);
         assertThat(loop.status().revision()).isEqualTo(1);
         assertThat(loop.status().listeners())
-                .containsExactly(new ListenerStatus("8080", "127.0.0.1:8080", "http", true));
+                .containsExactly(new ListenerStatus(ListenPort.tcp(8080), "127.0.0.1:8080", "http", true));
     }
 
     @Test

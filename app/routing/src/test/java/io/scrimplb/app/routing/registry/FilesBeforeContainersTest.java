@@ -23,7 +23,18 @@ class FilesBeforeContainersTest {
     private final TestCluster cluster = start();
 
     @ParameterizedTest
-    @CsvSource({"HTTP,HTTP", "TCP,TCP", "UDP,UDP", "TLS,TLS", "HTTP,TCP", "TCP,HTTP", "HTTP,TLS", "TLS,HTTP", "TCP,TLS", "TLS,TCP"})
+    @CsvSource({
+        "HTTP,HTTP",
+        "TCP,TCP",
+        "UDP,UDP",
+        "TLS,TLS",
+        "HTTP,TCP",
+        "TCP,HTTP",
+        "HTTP,TLS",
+        "TLS,HTTP",
+        "TCP,TLS",
+        "TLS,TCP"
+    })
     void aLaterFileWinsBeforeAndAfterARestart(String ofFile, String ofContainer) {
         for (int port : List.of(PLAIN, ENCRYPTED)) {
             Application file = file("file", ofFile, port);
@@ -91,7 +102,8 @@ class FilesBeforeContainersTest {
     private static TestCluster start() {
         var tls = new ListenerTlsPolicy(true, Set.of(PLAIN), OptionalInt.of(80), 443, true, false);
         TestCluster started = new TestCluster();
-        started.registry.policy(TestCluster.policy(new ClaimPolicy(TestCluster.LISTEN_PORTS, List.of(), 443, ApplicationDefaults.BUILT_IN, tls)));
+        started.registry.policy(TestCluster.policy(
+                new ClaimPolicy(TestCluster.LISTEN_PORTS, List.of(), 443, ApplicationDefaults.BUILT_IN, tls)));
         return started;
     }
 

@@ -125,4 +125,19 @@ final class RegistryTunnelTest {
 
         assertThat(cluster.endpoints("removed")).isEmpty();
     }
+
+    @Test
+    void theLabelOfAnEndpointOutlastsItUntilManyOthersHaveGone() {
+        TunnelLabels labels = new TunnelLabels();
+        TestCluster home = new TestCluster().backendAt("home", "100::1");
+        labels.setMachineNames(home.registry.machineNames());
+        for (int port = 3000; port < 3300; port++) {
+            home.announce("home", TestCluster.reachedAt(port, "blog"));
+            labels.follow(home.registry.spec());
+        }
+
+        assertThat(labels.of("[100:0:0:0:0:0:0:1]:3299")).isEqualTo("home:3299");
+        assertThat(labels.of("[100:0:0:0:0:0:0:1]:3100")).isEqualTo("home:3100");
+        assertThat(labels.of("[100:0:0:0:0:0:0:1]:3000")).doesNotContain("home");
+    }
 }
