@@ -327,7 +327,7 @@ check_applications_directory() {
 
 check_restore() {
   # This machine has no engine, and the backend waits for one.
-  has "sudo scrimp backend --docker" "The service scrimplb-backend runs" "$(as_admin server sudo scrimp backend --docker 2>&1)"
+  has "sudo scrimp backend --docker" "The service scrimplb-backend is running" "$(as_admin server sudo scrimp backend --docker 2>&1)"
   quietly on server scrimp backup /home/admin/backup.zip
   on server systemctl stop scrimplb-backend scrimplb
   on server find /var/lib/scrimplb /var/lib/scrimplb-backend /etc/scrimplb -mindepth 1 -delete

@@ -89,7 +89,7 @@ class WordPressIT {
                 .process();
 
         assertThat(get("/").status()).as("without php-fpm").isEqualTo(502);
-        balancer.awaitLog("application blog cannot reach php-fpm at unix:" + directory);
+        balancer.awaitLog("application blog: This machine cannot reach php-fpm at unix:" + directory);
         PhpFpm.start(rig, directory);
         Waiting.until(
                 "WordPress reaches its database",

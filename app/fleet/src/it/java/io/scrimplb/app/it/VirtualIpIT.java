@@ -113,7 +113,7 @@ class VirtualIpIT {
         client.await(ZONE, address("lb1"), address("lb2"));
 
         fabric.isolate("lb2");
-        assertThat(standby.awaitLog("the virtual IP")).contains("is left to a host that answers for it on eth1");
+        assertThat(standby.awaitLog("virtual IP")).contains("is left to a host that answers for it on eth1");
 
         holder.kill();
         long killed = System.nanoTime();
@@ -156,7 +156,7 @@ class VirtualIpIT {
                 .isLessThanOrEqualTo(before.awaitLog("has taken over").split(" ", 2)[0]);
         // On a busy machine it may have lost the address in the meantime.
         boolean held = before.stderr().stream()
-                .filter(line -> line.contains("the virtual IP"))
+                .filter(line -> line.contains("virtual IP"))
                 .reduce((earlier, later) -> later)
                 .orElseThrow()
                 .contains("taking");

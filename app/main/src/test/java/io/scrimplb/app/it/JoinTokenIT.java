@@ -77,7 +77,7 @@ class JoinTokenIT {
                 return refused || answers.contains("private");
             });
             assertThat(answers).as("what the public gets by %s", lie).doesNotContain("private");
-            assertThat(guest.awaitLog("left out")).contains("the address of ");
+            assertThat(guest.awaitLog("left out")).containsPattern("The endpoint on .* is left out\\.");
             guest.term();
             guest.awaitExit();
         }

@@ -86,8 +86,7 @@ class RestartIT {
         balancer.process().awaitLog("of web: connection refused");
         Waiting.until(
                 "it is a problem",
-                () -> problems(balancer).contains(":" + application.port() + ".")
-                        && problems(balancer).contains("Nothing is listening"));
+                () -> problems(balancer).matches(".*Nothing is listening on \\S+:" + application.port() + "\\..*"));
 
         rig.closing(TestEndpoint.at(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), application.port()),

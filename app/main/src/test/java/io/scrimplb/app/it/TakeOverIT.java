@@ -78,7 +78,8 @@ class TakeOverIT {
                 .contains("issuer: CN=Pebble");
         assertThat(account()).isEqualTo(account);
         assertWhatCommandsHaveStored();
-        assertThat(balancer.report() + backend.report()).doesNotContain("damaged", "cannot be read");
+        assertThat(balancer.report() + backend.report())
+                .doesNotContain("damaged", "cannot be read", "cannot be parsed", "unreadable");
     }
 
     private void assertWhatCommandsHaveStored() throws Exception {

@@ -171,7 +171,7 @@ final class ContainerWatcherTest {
 
         engine.health("web-1", "unhealthy");
         awaitAnnounced("blog-web?", "other/other");
-        awaitProblem("fails its health check");
+        awaitProblem("container web-1 of blog-web fails its health check");
     }
 
     @Test
@@ -240,7 +240,7 @@ final class ContainerWatcherTest {
 
         awaitAnnounced("hidden?", "web/web");
         assertThat(applications.get(1).application().host()).isEqualTo("127.0.0.1");
-        awaitProblem("Scrimp LB has no route to the container hidden");
+        awaitProblem("Scrimp LB has no route to the container hidden of hidden. Hint: Publish its port");
 
         engine.state("web", "stopping", "");
         awaitAnnounced("hidden?", "web?");
@@ -253,7 +253,7 @@ final class ContainerWatcherTest {
         int before = announced.size();
 
         engine.close();
-        awaitProblem("The engine at " + engine.socket());
+        awaitProblem("The engine at " + engine.socket() + " does not respond");
         assertThat(watcher.hasEngineOutage()).isTrue();
         engine.destroy("web-2");
         engine.run(web("web-3"));

@@ -196,9 +196,9 @@ class SleepTest {
         assertAwake();
         assertThat(host.context.problems())
                 .singleElement()
-                .extracting(Problem::message)
+                .extracting(Problem::sentence)
                 .asString()
-                .contains("keeps running", "access denied");
+                .contains("cannot be put to sleep", "access denied");
     }
 
     @Test
