@@ -88,7 +88,7 @@ final class ExplanationBuilder {
         if (reply != null) {
             effects.add("answers " + text(reply));
         } else if (filter.suspends()) {
-            effects.add("contains the request");
+            effects.add("holds the request");
         } else {
             edits("request", filter.requestEdits(), effects);
             edits("response", filter.responseEdits(), effects);

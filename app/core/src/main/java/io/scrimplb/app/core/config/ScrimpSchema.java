@@ -147,8 +147,8 @@ public final class ScrimpSchema {
     static final Key<Boolean> ONLY_CONTAINERS = Key.of(
                     "only-containers",
                     ScalarTypes.BOOLEAN,
-                    "Makes a backend ignore application-config-dir and applications, because the load"
-                            + " balancer on its machine serves them. The backend still announces its containers and"
+                    "Makes a backend ignore the keys application-config-dir and applications, because the load"
+                            + " balancer on its machine reads them. The backend still announces its containers and"
                             + " the applications given to it with --app or scrimp add. Load balancers ignore this"
                             + " key.")
             .defaultsTo("false");

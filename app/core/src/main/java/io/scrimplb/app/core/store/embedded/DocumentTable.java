@@ -81,7 +81,7 @@ final class DocumentTable {
         read.history().ifPresent(history -> histories.put(key, history));
         if (read.damaged() > 0 || read.history().isEmpty()) {
             LOG.error(
-                    "the file of {} is damaged; {}, unless another load balancer has the rest; the damaged file is {}",
+                    "the file of {} is damaged; {}, unless another load balancer has an intact copy; the damaged file is {}",
                     key,
                     read.history().isEmpty() ? "none of it can be recovered" : "its newest intact revision is used",
                     setAside(file));
