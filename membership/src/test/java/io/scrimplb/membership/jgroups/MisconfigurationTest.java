@@ -151,11 +151,12 @@ class MisconfigurationTest extends ClusterTest {
                     Credentials.of(ClusterSecret.generate(), null),
                     ProtocolVersions.OWN,
                     named);
+            await().until(() -> !second.told().troubles.isEmpty());
         }
 
         assertThat(second.membership().joined()).isFalse();
         assertThat(second.told().views).isEmpty();
-        await().until(() -> !second.told().troubles.isEmpty());
+        assertThat(log.lines(second.told().troubles.get(0) + "; still trying")).hasSize(1);
         assertThat(second.told().troubles)
                 .containsExactly(
                         "the cluster 'test' was not found at the seed 127.0.0.1:"

@@ -1,15 +1,21 @@
 package io.scrimplb.proxy.transport;
 
 import io.netty.channel.ConnectTimeoutException;
+import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** Explains why a connection to an endpoint failed. */
 public final class ConnectFailures {
-    /** Why {@link Dialer} has not connected. */
-    public static final String ADMIN_ADDRESS =
-            "is refused, because it is an admin address: correct the application's port, or change admin-address";
+    /** Signals that {@link Dialer} has refused to connect to an admin address. */
+    static final class AdminAddressException extends ConnectException {
+        private static final long serialVersionUID = 1L;
+
+        AdminAddressException() {
+            super("connection refused, because it is an admin address");
+        }
+    }
 
     private ConnectFailures() {}
 
@@ -21,7 +27,7 @@ public final class ConnectFailures {
         }
         return cause instanceof NoRouteToHostException || said.contains("No route to host")
                 ? "no route to that host"
-                : said.contains("refused") ? "connection refused" : said;
+                : cause instanceof AdminAddressException || said.contains("refused") ? "connection refused" : said;
     }
 
     /** Whether all local ports for connections to that address are in use. */
@@ -31,8 +37,8 @@ public final class ConnectFailures {
 
     /** What this machine lacks for connections to endpoints, and what to do; null if it lacks nothing. */
     static @Nullable String remedy(Throwable cause) {
-        if (String.valueOf(cause.getMessage()).startsWith(ADMIN_ADDRESS)) {
-            return "it " + ADMIN_ADDRESS;
+        if (cause instanceof AdminAddressException) {
+            return "it is an admin address; correct the application's port, or change admin-address";
         }
         if (noLocalPort(cause)) {
             return "no local port is free; widen the sysctl net.ipv4.ip_local_port_range or add endpoints";

@@ -159,7 +159,7 @@ public final class Dialer {
     public void link(Loop loop, Dial dial, long flow, DatagramLink link) {
         InetSocketAddress endpoint = dial.endpoint();
         if (refusesFlows(endpoint, loop.now())) {
-            link.fail(new ConnectException(ConnectFailures.ADMIN_ADDRESS));
+            link.fail(new ConnectFailures.AdminAddressException());
             return;
         }
         Tunnels through = tunnelsTo(endpoint);
@@ -341,7 +341,7 @@ public final class Dialer {
         @Override
         public void connect(
                 ChannelHandlerContext ctx, SocketAddress remote, SocketAddress local, ChannelPromise promise) {
-            promise.setFailure(new ConnectException(ConnectFailures.ADMIN_ADDRESS));
+            promise.setFailure(new ConnectFailures.AdminAddressException());
         }
     }
 

@@ -147,9 +147,12 @@ class AdminAddressIT {
 
         assertThat(ports).allSatisfy(port -> assertThat(ask(port)).doesNotStartWith("HTTP/1.1 200"));
         assertThat(admin.status().path("problems"))
-                .map(problem -> problem.path("message").asText())
-                .filteredOn(message -> message.contains("it is an admin address"))
-                .hasSize(4);
+                .filteredOn(problem -> problem.findValuesAsText("code").contains("endpoint-is-admin-address"))
+                .hasSize(4)
+                .allSatisfy(problem -> {
+                    assertThat(problem.path("message").asText()).contains("it is an admin address");
+                    assertThat(problem.path("hint").asText()).contains("change admin-address");
+                });
     }
 
     /** What a client gets who asks for the status, as if it were on this machine. */

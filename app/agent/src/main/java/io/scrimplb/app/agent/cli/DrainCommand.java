@@ -1,7 +1,6 @@
 package io.scrimplb.app.agent.cli;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.agent.api.DeployResources;
 import io.scrimplb.app.agent.api.DrainResources;
 import io.scrimplb.app.agent.api.DrainResources.Progress;
@@ -37,6 +36,13 @@ public record DrainCommand(CommandContext context) {
     private static final long POLL_MILLIS = 100;
     /** Time for the load balancers to answer.  */
     private static final Duration ANSWER = Duration.ofSeconds(5);
+
+    /** The fields of {@code /api/v1/status} that say which members offer an application. */
+    private record Offers(List<Application> applications) {
+        record Application(String name, List<Endpoint> endpoints) {}
+
+        record Endpoint(String member) {}
+    }
 
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
@@ -164,10 +170,10 @@ public record DrainCommand(CommandContext context) {
     /** With several, a drain of all would most likely be a mistake. */
     private static String onlyBackend(ProcessApi loadBalancer, String name) {
         Set<String> members = new TreeSet<>();
-        for (JsonNode one : loadBalancer.get("/api/v1/status").path("applications")) {
-            if (one.path("name").asText().equals(name)) {
-                one.path("endpoints")
-                        .forEach(endpoint -> members.add(endpoint.path("member").asText()));
+        for (Offers.Application application :
+                loadBalancer.get("/api/v1/status", Offers.class).applications()) {
+            if (application.name().equals(name)) {
+                application.endpoints().forEach(endpoint -> members.add(endpoint.member()));
             }
         }
         if (members.size() != 1) {

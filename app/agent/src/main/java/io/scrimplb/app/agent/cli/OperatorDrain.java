@@ -10,6 +10,9 @@ import io.scrimplb.app.core.api.ConfigResources;
 import io.scrimplb.app.core.api.Decision;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.ProcessApi;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.status.MemberEntry;
+import io.scrimplb.membership.Role;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
@@ -54,6 +57,8 @@ final class OperatorDrain {
         }
     }
 
+    private record Members(List<MemberEntry> members) {}
+
     private final ProcessApi loadBalancer;
     private final PrintWriter out;
     /** Name of the machine, which stays the same when the backend restarts. */
@@ -77,11 +82,12 @@ final class OperatorDrain {
         this.query = dryRun ? DRY_RUN : COMMENT;
         Map<String, String> hosts = new TreeMap<>();
         Set<String> present = new TreeSet<>();
-        for (JsonNode member : loadBalancer.get("/api/v1/status").path("members")) {
-            if (member.path("role").asText().equals("backend")) {
-                hosts.put(member.path("name").asText(), member.path("host").asText());
-                if (!member.path("state").asText().equals("away")) {
-                    present.add(member.path("name").asText());
+        for (MemberEntry member :
+                loadBalancer.get("/api/v1/status", Members.class).members()) {
+            if (member.role() == Role.BACKEND) {
+                hosts.put(member.name(), member.host());
+                if (!member.state().equals(MemberStatus.Condition.AWAY.label())) {
+                    present.add(member.name());
                 }
             }
         }

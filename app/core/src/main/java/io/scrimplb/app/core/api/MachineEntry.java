@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.api;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.membership.wire.ClaimsJson;
 import java.time.Instant;
@@ -9,6 +10,7 @@ import java.util.Optional;
 /**
  * A machine of the cluster, as {@code /api/v1/machines} and {@code scrimp members} show it.
  *
+ * @param label the name to show to people
  * @param id the credential by which it is revoked; empty if that is not known
  * @param state {@link #UP}, {@link #OLD_SECRET} or {@link #AWAY}
  * @param service whether an operator has taken it out of service
@@ -17,6 +19,7 @@ import java.util.Optional;
  */
 public record MachineEntry(
         String name,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) String label,
         String role,
         String id,
         String joinedBy,

@@ -107,9 +107,7 @@ public final class ApplicationDirectory {
 
         /** The problems that may hide an application. */
         public List<ConfigProblem> errors() {
-            return problems.stream()
-                    .filter(one -> !InlinedFiles.isMissingPage(one))
-                    .toList();
+            return problems.stream().filter(one -> !one.tolerated()).toList();
         }
     }
 

@@ -97,11 +97,6 @@ final class InlinedFiles {
         return missingPages.list();
     }
 
-    /** Whether it is one of {@link #missingPages}. */
-    static boolean isMissingPage(ConfigProblem problem) {
-        return problem.message().endsWith(WITHOUT_PAGE);
-    }
-
     ConfigNode apply(ConfigNode document) {
         return apply(document, "", "");
     }
@@ -157,7 +152,7 @@ final class InlinedFiles {
             return Optional.of(Scalar.of(written.origin(), content));
         } catch (BadValueException bad) {
             if (kind == Kind.PAGE) {
-                missingPages.add(written.origin(), path, bad.reason() + WITHOUT_PAGE);
+                missingPages.add(new ConfigProblem(written.origin(), path, bad.reason() + WITHOUT_PAGE, true));
                 return Optional.empty();
             }
             problems.add(written.origin(), path, bad.reason());

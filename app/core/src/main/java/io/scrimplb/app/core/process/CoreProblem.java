@@ -123,6 +123,14 @@ public enum CoreProblem implements ProblemCode {
                     "It expires at {time}.",
                     "Replace it with a new token from 'scrimp token create', and then run 'scrimp revoke {name}'.")
             .withCondition(Problem.EXPIRY)),
+    /** For the backend that the package runs beside a load balancer, whose name is generated. */
+    PACKAGED_BACKEND_GONE(warning(
+                    "backend",
+                    "The backend on {name} is gone",
+                    "The backend on {name} is not connected.",
+                    "Check that the machine is running, and start its backend. If it is gone for good, look it up"
+                            + " with 'scrimp members' and remove it with 'scrimp revoke'.")
+            .withCondition(Problem.AWAY)),
     BACKEND_GONE(warning(
                     "backend",
                     "The backend on {name} is gone",

@@ -69,6 +69,10 @@ class OneMachineConsoleIT {
                 String rows = browser.text("#machines");
                 return rows.contains("blog") && !rows.contains("Backend");
             });
+
+            browser.open(machine.url() + "#/apps/blog");
+            browser.awaitText("#settings", "defined on ");
+            assertThat(browser.text("#settings")).doesNotContainPattern("defined on \\S+-[0-9a-f]{8}\\b");
         }
     }
 

@@ -6,8 +6,12 @@ package io.scrimplb.app.model.schema;
  * @param origin where it was written
  * @param path full name of the key, such as {@code load-balancer-config.push-period}; empty if no key is concerned
  * @param message one line that says what is wrong and what to do
+ * @param tolerated whether a default replaces the faulty value, so that the rest of the definition remains in effect
  */
-public record ConfigProblem(ValueOrigin origin, String path, String message) {
+public record ConfigProblem(ValueOrigin origin, String path, String message, boolean tolerated) {
+    public ConfigProblem(ValueOrigin origin, String path, String message) {
+        this(origin, path, message, false);
+    }
     /** One line: {@code file:line:column path: message}. */
     @Override
     public String toString() {

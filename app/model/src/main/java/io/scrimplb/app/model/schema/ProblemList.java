@@ -13,11 +13,15 @@ public final class ProblemList {
     private int omitted;
 
     public void add(ValueOrigin origin, String path, String message) {
+        add(new ConfigProblem(origin, path, message));
+    }
+
+    public void add(ConfigProblem problem) {
         if (problems.size() == MAX_PROBLEMS) {
             omitted++;
             return;
         }
-        problems.add(new ConfigProblem(origin, path, message));
+        problems.add(problem);
     }
 
     /** Adds a problem with the value of a key. */

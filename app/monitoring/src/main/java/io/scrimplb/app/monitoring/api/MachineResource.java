@@ -2,6 +2,7 @@ package io.scrimplb.app.monitoring.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.api.MachineEntry;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
@@ -37,6 +38,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The machines of the cluster: who may get in, how each is reached, and how it is doing. Thread-safe. */
@@ -113,15 +115,22 @@ public final class MachineResource implements Feature, MembershipEvents {
         Map<String, Instant> departures = fleet.departures();
         Map<String, String> balancersByBackend = balancersByBackend(status.members());
         List<MachineEntry> machines = new ArrayList<>();
-        for (MemberListing listing : access.directory().members()) {
+        List<MemberListing> listings = access.directory().members();
+        Map<String, Long> namesakes = listings.stream()
+                .collect(Collectors.groupingBy(MachineResource::roleAndDisplayName, Collectors.counting()));
+        for (MemberListing listing : listings) {
             Optional<MemberStatus> member = listing.present().map(present -> members.get(present.id()));
             String host = member.map(MemberStatus::host).orElse(listing.name());
             String handle = member.map(MemberStatus::handle).orElse(host);
             boolean away = listing.present().isEmpty();
             // The row of a tenant has its Revoke button, and that of a backend with an old secret has the warning.
             boolean needsOwnRow = !listing.claims().isOperator() || !listing.hasPresentSecret();
+            // A tenant must not pass for the backend on one of the operator's machines.
+            boolean needsFullName =
+                    !listing.claims().isOperator() || namesakes.getOrDefault(roleAndDisplayName(listing), 0L) > 1;
             machines.add(new MachineEntry(
                     listing.name(),
+                    needsFullName ? listing.name() : ClusterIdentity.displayName(listing.name()),
                     listing.role(),
                     listing.credential(),
                     listing.joinedBy(),
@@ -138,6 +147,10 @@ public final class MachineResource implements Feature, MembershipEvents {
                     Optional.ofNullable(away ? departures.get(host) : null)));
         }
         return JsonBinding.STANDARD.toTree(new MachineEntry.Listing(machines), MachineEntry.Listing.class);
+    }
+
+    private static String roleAndDisplayName(MemberListing listing) {
+        return listing.role() + ' ' + ClusterIdentity.displayName(listing.name());
     }
 
     /** Maps the name of each backend that is {@linkplain MemberEntry#backendBeside beside a load balancer} to that load balancer's name. */

@@ -4,11 +4,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.cli.ProcessApi;
+import io.scrimplb.app.core.process.Subject;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.monitoring.report.Status;
 import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
+import io.scrimplb.seed.io.JsonBinding;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,12 +58,13 @@ final class StatusReader {
                 false,
                 applications.applications(),
                 List.of(),
-                process.get(API + "problems", Status.class).problems(),
+                bind(process.get(API + "problems")).problems(),
                 applications.unanswered());
     }
 
     /** Converts the result of {@link #read}, or a selection from it. */
     Status bind(JsonNode response) {
+        addMissingFields(response.path("problems"));
         if (!backend) {
             return ProcessApi.bind(response, Status.class);
         }
@@ -72,6 +75,25 @@ final class StatusReader {
                 status.members(),
                 status.problems(),
                 List.of());
+    }
+
+    /**
+     * Adds the fields that a process of an earlier version does not send, so that its problems can be read during an
+     * upgrade.
+     *
+     * @param entries a JSON array, which is changed in place
+     */
+    static void addMissingFields(JsonNode entries) {
+        String application = Subject.APPLICATION + ' ';
+        for (JsonNode entry : entries) {
+            if (entry instanceof ObjectNode fields && !fields.has("code")) {
+                String object = fields.path("object").asText();
+                Subject subject = object.startsWith(application)
+                        ? Subject.application(object.substring(application.length()))
+                        : new Subject(object, "");
+                fields.put("code", "").put("hint", "").set("subject", JsonBinding.STANDARD.toTree(subject));
+            }
+        }
     }
 
     private record OfBackend(List<Offered> applications, List<MemberEntry> members, List<ProblemEntry> problems) {}

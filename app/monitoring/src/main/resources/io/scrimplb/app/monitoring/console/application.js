@@ -91,8 +91,10 @@ function Settings({ application }) {
   const { site } = useContext(Shared), { name, domains = [] } = application;
   const places = useResource(withQuery('definitions', { application: name }), 15000, site.changed).data?.applications[0]?.['defined-in'] ?? [];
   const values = useResource(`effective-config/${encodeURIComponent(name)}`, 15000, site.changed).data?.values.filter(one => one.value !== null) ?? [];
+  // The key of an endpoint's setting contains its address, which is an internal one if it is reached through a tunnel.
+  const shownKey = key => application.endpoints.reduce((text, { address, label }) => text.split(`.${address}.`).join(`.${label || address}.`), key);
   const table = rows => html`<${Table} rows=${rows} rowKey=${one => one.key} none="All settings have their defaults." columns=${[
-    ['Setting', one => lines(one.key, one.origin)], ['Value', one => one.value]]} />`;
+    ['Setting', one => lines(shownKey(one.key), one.origin)], ['Value', one => one.value]]} />`;
   return html`
     <${Card} id="settings" title="Settings">
       ${places.length > 0 && html`<p>Defined in ${list(places.map(one => one.place))}.</p>`}

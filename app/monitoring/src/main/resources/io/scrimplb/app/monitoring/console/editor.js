@@ -103,7 +103,7 @@ function Place({ values, field, machines }) {
   const places = [
     shared.session.owner && ['local', 'This machine', shared.site.self],
     !whyNoInvitation(shared) && ['new', 'A new machine', 'Paste one command there'],
-    backends.length > 0 && ['machine', 'A joined machine', backends.slice(0, 3).map(one => one.name).join(', ')],
+    backends.length > 0 && ['machine', 'A joined machine', backends.slice(0, 3).map(one => one.label).join(', ')],
     ['address', 'An address', 'Any host and port'],
     ['redirect', 'A redirect', 'To another address'],
   ].filter(Boolean);
@@ -287,7 +287,7 @@ function Command({ name, invitation, flag, domain, machines: before }) {
     <${Card} id="paste" title="On the machine of ${name}">
       ${invitation ? html`
         <${Invitation} ...${invitation} command="${invitation.command} --app ${flag}" />
-        <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.name} has joined`} />`
+        <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.label} has joined`} />`
     : html`<${Copyable} id="command" label="the command" text="sudo scrimp add ${flag}" />`}
       ${!invitation && tenants.length > 0 && html`
         <p class="failure">Do not run this on ${list(tenants.slice(0, 5))} or any other tenant machine: the application would be public there, without the settings that you entered here.</p>`}

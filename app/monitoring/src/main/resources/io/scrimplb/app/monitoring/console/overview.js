@@ -3,7 +3,7 @@ import { drainAt } from './actions.js';
 import { TrafficCard, Trend } from './charts.js';
 import { RecentEvents } from './events.js';
 import { FlowCard } from './flow.js';
-import { ago, bytes, count, duration, list, localTimes, moment, plural, transfer } from './format.js';
+import { ago, bytes, count, duration, localTimes, moment, plural, transfer } from './format.js';
 import {
   applicationLink, Card, Figures, Filter, html, lines, Mark, named, Page, Pending, setQuery, Shared, SPANS, SpanSwitch, Table, useCanChange,
   useContext, useResource,
@@ -31,7 +31,7 @@ export function headline(site, lost) {
   if (lost) return { mark: 'waiting', text: 'The state is not known', short: 'No connection' };
   const [worst] = worstFirst(site), problems = site['problem-count'], { applications } = site.totals;
   if (worst) return { mark: worst.severity, text: worst.summary, short: plural(problems, 'problem') };
-  if (site.unanswered.length) return { mark: 'warning', text: `${list(site.unanswered)} did not answer`, short: 'Incomplete' };
+  if (site.unanswered.length) return { mark: 'warning', text: `${plural(site.unanswered.length, 'load balancer')} did not answer`, short: 'Incomplete' };
   if (!applications) return { mark: 'ok', text: 'No application yet', short: 'Ready' };
   return { mark: 'ok', text: applications === 1 ? 'The application is fine' : `All ${count(applications)} applications are fine`, short: 'All fine' };
 }

@@ -37,6 +37,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -503,5 +504,53 @@ final class ProblemMonitorTest {
         assertThat(sentences())
                 .hasSize(3)
                 .allSatisfy(text -> assertThat(text).contains("vps").doesNotContain("471e"));
+    }
+
+    @Test
+    void inventedCodesDoNotCauseRepeatedSearches() {
+        AtomicInteger searches = new AtomicInteger();
+        reported.addCatalogue(new ProblemCode.Catalogue() {
+            @Override
+            public List<ProblemCode> problemCodes() {
+                searches.incrementAndGet();
+                return List.of();
+            }
+        });
+        Member tenant = join("a", TENANT, "192.168.1.10");
+
+        for (String code : List.of("invented", "another")) {
+            report(tenant, new Entry(code, "docker", "", "", true, Map.of()));
+            assertThat(sentences()).singleElement().asString().contains(code);
+        }
+
+        assertThat(searches).hasValue(1);
+    }
+
+    @Test
+    void theHintForAnAbsentBackendOmitsItsGeneratedName() {
+        var origin = new EndpointStatus.Origin("vps-backend-471e", "", "");
+        var endpoint = new EndpointStatus(
+                "vps-backend-471e-4b138b3e",
+                "127.0.0.1:3000",
+                100,
+                null,
+                false,
+                0,
+                Map.of(),
+                "",
+                origin,
+                new InetSocketAddress("127.0.0.1", 3000));
+        var git = new ApplicationStatus("git", "http", TestRoutes.of(":80 git/"), List.of(endpoint), null);
+        applications.add(git);
+        assertThat(sentences()).isEmpty();
+
+        applications.set(0, git.with(List.of()));
+        absent.add("vps-backend-471e");
+
+        assertThat(sentences())
+                .singleElement()
+                .asString()
+                .contains("backend on vps", "scrimp revoke")
+                .doesNotContain("471e");
     }
 }

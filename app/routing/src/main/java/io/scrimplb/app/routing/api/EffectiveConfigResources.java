@@ -6,6 +6,7 @@ import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.SharedConfig;
@@ -129,7 +130,7 @@ public final class EffectiveConfigResources {
             return members.stream()
                     .filter(member -> member.handle().equals(endpoint.member()))
                     .findFirst()
-                    .map(member -> new Place(Place.Kind.MACHINE, "machine " + member.host() + detail))
+                    .map(member -> new Place(Place.Kind.MACHINE, "machine " + machineName(member) + detail))
                     .orElse(new Place(Place.Kind.LEASE, "lease " + endpoint.member()));
         }
         return origin instanceof ValueOrigin.Document
@@ -219,12 +220,26 @@ public final class EffectiveConfigResources {
             return own.apply(application)
                     .filter(origin -> known.get().members().stream()
                             .anyMatch(one -> one.self() && one.handle().equals(member)))
-                    .orElse(new ValueOrigin.Announced(member));
+                    .orElseGet(() -> new ValueOrigin.Announced(known.get().members().stream()
+                            .filter(one -> one.handle().equals(member) && isOperator(one))
+                            .findFirst()
+                            .map(EffectiveConfigResources::machineName)
+                            .orElse(member)));
         }
         return ApplicationDefinition.find(decided.staticBackends(), application) >= 0
                 ? new ValueOrigin.Document("static-backends/" + application)
                 : new ValueOrigin.InFile(
                         loaded.get().file().map(Object::toString).orElse("static-backends"), 0, 0);
+    }
+
+    /** A tenant chooses its own name, which is therefore never shortened. */
+    private static String machineName(MemberStatus member) {
+        return isOperator(member) ? ClusterIdentity.displayName(member.host()) : member.host();
+    }
+
+    private static boolean isOperator(MemberStatus member) {
+        var claims = member.claims();
+        return claims != null && claims.isOperator();
     }
 
     private static Reply json(List<EffectiveValue> values) throws IOException {

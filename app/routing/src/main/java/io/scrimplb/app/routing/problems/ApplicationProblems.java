@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.problems;
 
 import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.problems.EndpointFindings.Judged;
@@ -173,9 +174,12 @@ final class ApplicationProblems {
         if (machines.present().contains(machine)) {
             return RoutingProblem.NO_ENDPOINT_ON_MACHINE.about(name, host);
         }
-        return machines.absent().contains(machine)
+        if (!machines.absent().contains(machine)) {
+            return RoutingProblem.MACHINE_AWAY.about(name, host);
+        }
+        return host.equals(machine)
                 ? RoutingProblem.INVITED_MACHINE_AWAY.about(name, host, machine)
-                : RoutingProblem.MACHINE_AWAY.about(name, host);
+                : CoreProblem.PACKAGED_BACKEND_GONE.about(host);
     }
 
     private static void versions(ApplicationStatus application, List<Problem> to) {

@@ -19,13 +19,14 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -53,13 +54,14 @@ public final class ReportedProblems implements MembershipEvents {
     private final Map<String, Known> members = new ConcurrentHashMap<>();
     private final Map<String, MemberProblems> reports = new ConcurrentHashMap<>();
 
-    private final List<ProblemCode.Catalogue> catalogues = new CopyOnWriteArrayList<>();
+    /** The catalogues that have not been needed yet, and whose classes are therefore not loaded. */
+    private final Queue<ProblemCode.Catalogue> unread = new ArrayDeque<>();
 
-    /** The codes that have been looked up, by id. Unknown ids are not kept, because members choose them. */
-    private final Map<String, ProblemCode> codes = new ConcurrentHashMap<>();
+    /** The codes of all other catalogues, by id. */
+    private final Map<String, ProblemCode> codes = new HashMap<>();
 
-    public void addCatalogue(ProblemCode.Catalogue catalogue) {
-        catalogues.add(catalogue);
+    public synchronized void addCatalogue(ProblemCode.Catalogue catalogue) {
+        unread.add(catalogue);
     }
 
     /** Returns a problem in the form in which a member reports it. Its causes are not included. */
@@ -75,7 +77,7 @@ public final class ReportedProblems implements MembershipEvents {
 
     /** Returns the problem that a member has reported. Only its subject and its arguments are the member's own text. */
     Problem toProblem(MemberStatus member, MemberProblems.Entry entry) {
-        ProblemCode code = codes.computeIfAbsent(entry.code(), this::find);
+        ProblemCode code = find(entry.code());
         Problem problem = code == null
                 ? RoutingProblem.BACKEND_REPORT_UNKNOWN.of(entry.code())
                 : code.of(code.definition().parameters().stream()
@@ -88,20 +90,21 @@ public final class ReportedProblems implements MembershipEvents {
                 .withReporter(member.handle());
     }
 
-    private @Nullable ProblemCode find(String id) {
-        List<ProblemCode.Catalogue> unread = new ArrayList<>(catalogues);
-        List<ProblemCode> candidates = new ArrayList<>(List.of(RoutingProblem.values()));
-        candidates.addAll(List.of(CoreProblem.values()));
-        while (true) {
-            for (ProblemCode code : candidates) {
-                if (code.id().equals(id)) {
-                    return code;
-                }
-            }
-            if (unread.isEmpty()) {
-                return null;
-            }
-            candidates = unread.remove(0).problemCodes();
+    /** Reads each catalogue at most once, so that a member cannot cause repeated searches by inventing codes. */
+    private synchronized @Nullable ProblemCode find(String id) {
+        if (codes.isEmpty()) {
+            index(List.of(RoutingProblem.values()));
+            index(List.of(CoreProblem.values()));
+        }
+        while (!codes.containsKey(id) && !unread.isEmpty()) {
+            index(unread.remove().problemCodes());
+        }
+        return codes.get(id);
+    }
+
+    private void index(List<ProblemCode> catalogue) {
+        for (ProblemCode code : catalogue) {
+            codes.put(code.id(), code);
         }
     }
 
