@@ -11,6 +11,7 @@ import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.report.LocalReport.ProcessEntry;
+import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.AdminStatus;
 import io.scrimplb.app.routing.traffic.TrafficStats;
@@ -94,7 +95,7 @@ public final class FleetView implements Feature {
             case LOAD_BALANCERS -> Entries.write(Stream.of(local.loadBalancer()));
             case MEMBERS -> Entries.write(local.members());
             case ROUTES -> Entries.write(local.routes(argument));
-            case LISTENERS -> Entries.write(local.listeners());
+            case LISTENERS -> Entries.write(local.listeners().map(ListenerStatus::toEntry));
             case CERTIFICATES -> Entries.write(local.certificates());
             case SEEDS -> Entries.write(local.seeds());
             case PROBLEMS -> Entries.write(local.problems());

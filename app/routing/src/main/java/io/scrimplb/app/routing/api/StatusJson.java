@@ -82,7 +82,7 @@ public final class StatusJson {
                 writeApplication(out, application);
             }
             out.writeEndArray();
-            writeListeners(out, status.listeners());
+            writeList(out, "listeners", status.listeners(), ListenerStatus::toEntry);
             writeList(
                     out,
                     "certificates",
@@ -91,19 +91,6 @@ public final class StatusJson {
             writeList(out, "problems", status.problems(), ProblemEntry::of);
             out.writeEndObject();
         }
-    }
-
-    private static void writeListeners(JsonGenerator out, List<ListenerStatus> listeners) throws IOException {
-        out.writeArrayFieldStart("listeners");
-        for (ListenerStatus listener : listeners) {
-            out.writeStartObject();
-            out.writeStringField("name", listener.name());
-            out.writeStringField("address", listener.address());
-            out.writeStringField("protocol", listener.protocol());
-            out.writeBooleanField("bound", listener.bound());
-            out.writeEndObject();
-        }
-        out.writeEndArray();
     }
 
     private static <T> void writeList(JsonGenerator out, String field, List<T> elements, Function<T, Record> entry)

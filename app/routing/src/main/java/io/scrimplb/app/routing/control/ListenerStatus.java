@@ -16,4 +16,11 @@ public record ListenerStatus(ListenPort port, String address, String protocol, b
     public String name() {
         return port.toString();
     }
+
+    /** A listener as the API lists it. */
+    public record Entry(String name, String address, String protocol, boolean bound) {}
+
+    public Entry toEntry() {
+        return new Entry(name(), address, protocol, bound);
+    }
 }
